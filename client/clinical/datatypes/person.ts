@@ -71,11 +71,32 @@ export function addressOf(person: JsonObject, clock?: Clock): string {
 
 /** The institution's number for the patient, preferring identifiers of type MR or PI. */
 export function medicalRecordNumber(person: JsonObject): string | undefined {
+  const number = shownIdentifier(person);
+  return number && !isSocialSecurityNumber(number) ? nonEmptyText(number['value']) : undefined;
+}
+
+const isRecordNumber = ({ type }: JsonObject): boolean =>
+  conceptCodes(type).some((code) => /^(MR|PI)$/.test(code));
+
+const isSocialSecurityNumber = ({ type, system }: JsonObject): boolean =>
+  system === 'http://hl7.org/fhir/sid/us-ssn' || conceptCodes(type).some((code) => /^S[SB]$/.test(code));
+
+function shownIdentifier(person: JsonObject): JsonObject | undefined {
   const numbers = objectsOf(person['identifier']).filter(
     ({ use, value }) => firstConceptCode(use) !== 'old' && nonEmptyText(value) !== undefined,
   );
-  const record = numbers.find(({ type }) => conceptCodes(type).some((code) => /^(MR|PI)$/.test(code)));
-  return nonEmptyText((record ?? numbers[0])?.['value']);
+  return numbers.find(isRecordNumber) ?? numbers.find((one) => !isSocialSecurityNumber(one)) ?? numbers[0];
+}
+
+/** The patient's number, under the name of its type if it is no record number. */
+function numberPhrase(person: JsonObject): Phrase {
+  const identifier = shownIdentifier(person) ?? {};
+  const number = nonEmptyText(identifier['value']);
+  if (number === undefined || TECHNICAL.test(number)) return '';
+  if (isRecordNumber(identifier)) return keyedPhrase('number', { number });
+  if (isSocialSecurityNumber(identifier)) return keyedPhrase('social-security-number', { number });
+  const type = nonEmptyText(at(identifier, 'type', 'text') ?? at(identifier, 'type', 'coding', 'display'));
+  return type === undefined ? keyedPhrase('number', { number }) : [type, ' ', number];
 }
 
 export interface Age {
@@ -159,7 +180,6 @@ export function demographicPhrases(person: JsonObject, clock: Clock): Phrase[] {
   const until = death === null ? new Date(clock.nowMs).toISOString() : death.date;
   const untilMs = fhirDateStartMs(until && dayOn(until, clock));
   const age = untilMs === undefined ? undefined : ageOf(born && dayOn(born, clock), untilMs);
-  const number = medicalRecordNumber(person);
   // Some systems export an empty date as their epoch, such as 30 December 1899.
   const isBeforeBirth = (fhirDateEndMs(death?.date ?? '') ?? Infinity) < (fhirDateStartMs(born) ?? -Infinity);
   const died =
@@ -177,7 +197,7 @@ export function demographicPhrases(person: JsonObject, clock: Clock): Phrase[] {
           ' ',
         ),
     died,
-    number === undefined || TECHNICAL.test(number) ? '' : keyedPhrase('number', { number }),
+    numberPhrase(person),
     stateOf(person),
   ].filter((part) => part !== '');
 }

@@ -323,11 +323,13 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   born: 'born {date}',
   died: 'died',
   'death-disputed': 'death disputed: {death} reports a death, but {denial} says that the patient is alive',
+  'death-stated': 'death: “{text}”',
   'this-chart': 'this record',
   'unnamed-source': 'an unnamed source',
   'died-on': 'died {date}',
   'died-before-birth': 'date of death {date} is before birth, check the source',
   number: 'number {number}',
+  'social-security-number': 'social security number {number}',
   'replaced-record': 'replaced by another record',
   'inactive-record': 'record no longer in use (inactive)',
 

@@ -41,7 +41,7 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     places: ['ward-list', 'plots'],
     when: (wording) => wording.topic.kind === 'vital' && isUnreadable(wording),
     reason:
-      "A vital sign with an unconfirmed code, or without a known unit, is missing from the sign's plot and the ward's list.",
+      "A vital sign with an unconfirmed code, or without a known unit, is missing from the sign's plot. The ward's list shows it as unconfirmed, unless it is filed under another category.",
   },
   'bare-weight': {
     faults: ['missing'],
@@ -114,22 +114,6 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     reason:
       'An eGFR in "mL/min" and one in "mL/min/1.73 m²" stand in separate rows and plots, each with its date. The first may be an absolute rate, so joining them would be a guess.',
   },
-  'ward-day': {
-    faults: ['date'],
-    places: ['ward-list'],
-    when: ({ clock }) => clock === 'day',
-    reason: "The ward's list shows a vital sign that has only a day under the start of that day.",
-  },
-  'ward-diastolic': {
-    faults: ['value', 'missing'],
-    places: ['ward-list'],
-    when: ({ topic, format }, { row, fact }) =>
-      row
-        ? row.text.includes('/–')
-        : topic.id === 'pressure' && (format === 'hl7' || fact.first.spellings.includes('panel:members')),
-    reason:
-      "If the two pressures came as separate results, as over HL7, the ward's list may show a dash for the diastolic one.",
-  },
   'archived-report': {
     faults: ['outdated'],
     places: ['archive'],
@@ -168,7 +152,7 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     places: ['last-note'],
     when: ({ format, author }) => format === 'cda' || author === 'patient',
     reason:
-      '**Last note** shows the newest note by a clinician in plain text or HTML. A newer letter in CDA or PDF, an uploaded file, or a note that the patient wrote or imported, is only among the entries. A note that is dated over 30 days after its visit counts from the visit.',
+      '**Last note by a clinician** shows one in plain text or HTML. A newer letter, an uploaded file or a note of the patient is only named beside it, and in a long chart may be only among the entries. A note that is dated over 30 days after its visit counts from the visit.',
   },
 };
 

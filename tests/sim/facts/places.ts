@@ -381,8 +381,14 @@ export const PLACES = {
       const moments = typeof latest === 'string' ? [] : latest.moments;
       return [
         ...bannerRows(row!.banner),
-        ...moments.flatMap(({ timeMs, values }) =>
-          values.map((value) => readingRow(value.code, { ...value, timeMs } as never)),
+        ...moments.flatMap(({ values, ...time }) =>
+          values.map((value) =>
+            readingRow(value.code, {
+              ...value,
+              ...time,
+              unchecked: value.unchecked ?? value.unconfirmed,
+            } as never),
+          ),
         ),
       ];
     },

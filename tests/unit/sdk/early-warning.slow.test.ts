@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { DAY_MS, HOUR_MS } from '#base';
 import { toHex } from '#crypto';
 import {
+  GLUCOSE,
   HEART_RATE,
   measure,
   measureBloodPressure,
@@ -190,6 +191,25 @@ describe('NEWS2', () => {
     await write([{ resourceType: 'Condition', code: { text: 'Pregnancy' } }]);
     const mild = { ...input, findings: ['alert', 'air'] } as const;
     expect(await addObservations(page, mild)).toMatchObject({ news2: undefined });
+  });
+
+  it('keeps a total when its set is sent again with a change', async () => {
+    const { alice, patient, set, write, urgent } = await practice();
+    const first = await write(set());
+    const records = set({ pulse: 128 }).map((one, i) => ({
+      ...resourceRecord({ ...one, status: 'amended' }),
+      amends: first[i]!,
+    }));
+    await alice.records.upload({ patient, records });
+    expect(await urgent()).toContainEqual(atLeast(9));
+  });
+
+  it('keeps a total when another urgent result of its moment is corrected', async () => {
+    const { alice, patient, set, taken, write, urgent } = await practice();
+    const glucose = (value: number) => measure(GLUCOSE, { value }, taken());
+    const [low] = await write([glucose(1.8), ...set()]);
+    await alice.chart({ patient }).update(low!, glucose(5.8));
+    expect(await urgent()).toContainEqual(atLeast(9));
   });
 
   it('adds up values that are sent concurrently', async () => {

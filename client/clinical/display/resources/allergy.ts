@@ -43,7 +43,8 @@ export function allergyReactions(allergy: JsonObject, language: string, context?
       const word = SEVERITY[severity];
       return {
         rank:
-          severity + (DEADLY.test(JSON.stringify([reaction['manifestation'], names])) ? SEVERITY.length : 0),
+          severity +
+          (DEADLY.test(JSON.stringify([reaction['manifestation'], names])) ? SEVERITY.length + 1 : 0),
         substance: hasSeveral ? substances[i] : '',
         text: joinPhrases([
           names,
@@ -92,14 +93,18 @@ export function allergySubstance(allergy: JsonObject, language: string): Phrase 
     : joinPhrases([name, substances], ': ');
 }
 
+/** "Unconfirmed", or the source's own words for a verification status that we do not know. */
+export function allergyDoubt(allergy: JsonObject, language: string): Phrase {
+  const { code, unknown } = allergyStanding(allergy, language).verification;
+  return ['unconfirmed', 'presumed'].includes(code) ? keyedPhrase('unconfirmed') : unknown;
+}
+
 export const allergyRule: DisplayRule = (allergy, context) => {
   const { language } = context;
   const absence = absenceStatement(allergy);
   const recorded = asRecordedDate(displayTimeAt(allergy, ['recordedDate'], language));
   const { standing, verification, course, ending } = allergyStanding(allergy, language);
-  const doubt = ['unconfirmed', 'presumed'].includes(verification.code)
-    ? keyedPhrase('unconfirmed')
-    : verification.unknown;
+  const doubt = allergyDoubt(allergy, language);
   if (absence !== undefined)
     return {
       kind: 'allergy',

@@ -1,3 +1,5 @@
+import { DAY_MS } from '#base';
+import { isFromMessage } from '../../codes/hl7-names.ts';
 import { isXml, readCda } from '../../cda/attached-cda.ts';
 import { hasDocumentTag } from '../../fhir/document-index.ts';
 import { extractSectionOf } from '../../fhir/extract.ts';
@@ -65,6 +67,7 @@ export const documentReferenceRule: DisplayRule = (reference, context) => {
   const title = isEmptyPhrase(type)
     ? (description ?? first ?? joinPhrases(conceptNames(reference['category'], language)))
     : type;
+  const dated = { ...reference, date: earlierCreationOf(reference) ?? reference['date'] };
   return {
     kind: 'document',
     ...statusFields(reference),
@@ -76,12 +79,28 @@ export const documentReferenceRule: DisplayRule = (reference, context) => {
     ],
     value: joinPhrases([description === title ? '' : description, filesText(attachments, title)]),
     time: displayTimeAt(
-      { ...reference, date: earlierCreationOf(reference) ?? reference['date'] },
-      ['context.period', 'date', 'created', 'indexed'],
+      dated,
+      isNoteOfVisit(dated) ? ['date'] : ['context.period', 'date', 'created', 'indexed'],
       language,
     ),
   };
 };
+
+/** How long after a visit its note may be written. A later date is only that of its transfer from an older system. */
+const AFTER_VISIT_MS = 30 * DAY_MS;
+
+/** Whether another system's note states a date within or soon after its visit. A message's date may be that of its sending. */
+function isNoteOfVisit(note: JsonObject): boolean {
+  const [start, end = start] = ['start', 'end'].map((side) => textOf(at(note, 'context', 'period', side)));
+  const dateMs = Date.parse(textOf(note['date']) ?? '');
+  return (
+    /^text\/(?:plain|html)/i.test(textOf(at(note, 'content', 'attachment', 'contentType')) ?? '') &&
+    !textOf(note['id'])?.startsWith('d-') &&
+    !isFromMessage(note) &&
+    dateMs > Date.parse(start ?? '') &&
+    dateMs <= Date.parse(end ?? '') + AFTER_VISIT_MS
+  );
+}
 
 export const mediaRule: DisplayRule = (media, context) => ({
   kind: 'document',

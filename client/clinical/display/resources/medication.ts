@@ -37,6 +37,7 @@ import { isPlaceholder, NOT_IN_SUMMARY } from '../../datatypes/placeholder.ts';
 import { isSaidIn, notSaidIn } from '../../datatypes/repetition.ts';
 import { quantityText, quantityUnitText, ratioText } from '../../datatypes/value.ts';
 import { drugStanding, prescriptionStanding } from '../../meaning/standing.ts';
+import { wordsOf } from '../../wording/tokenizer.ts';
 
 /** Maximum number of nested products that are visited, in case products refer to each other in a cycle. */
 const INNER_PRODUCTS_MAX = 16;
@@ -98,6 +99,18 @@ function nameWithStrength(name: Phrase, others: readonly unknown[]): Phrase {
   );
 }
 
+/** The names that have a word which `said` lacks, such as a brand or "ER". */
+function furtherNames(said: Phrase, others: readonly unknown[]): string[] {
+  const known = new Set(wordsOf(JSON.stringify(said)));
+  return others
+    .map((other) => stripSemanticTag(nonEmptyText(other) ?? ''))
+    .filter((other) => {
+      const fresh = isPlaceholder(other) ? [] : wordsOf(other).filter((word) => !known.has(word));
+      for (const word of fresh) known.add(word);
+      return fresh.length > 0;
+    });
+}
+
 const displaysOf = (concept: unknown): unknown[] =>
   objectsOf(at(concept, 'coding')).map(({ display }) => display);
 
@@ -128,7 +141,10 @@ function productOf(
   const name = [given, inside, coded].find((one) => !isEmptyPhrase(one)) ?? '';
   const fuller = nameWithStrength([name, inside], [...displaysOf(code), alias]);
   const forms = conceptNames(form, context.language).filter((one) => !isUnknownSystemCode(one, form));
-  return { name, details: notSaidIn(name, [fuller, inside, ...notSaidIn(fuller, forms)]) };
+  const details = notSaidIn(name, [fuller, inside, ...notSaidIn(fuller, forms)]);
+  // Without a text, the first coding gives the name, although it may be only a class.
+  const others = nonEmptyText(at(code, 'text')) === undefined ? displaysOf(code) : [];
+  return { name, details: [...details, ...furtherNames([name, ' ', joinPhrases(details)], others)] };
 }
 
 /** The drug of a request, statement, dispense or administration: its own code, or the Medication that it refers to. */

@@ -250,15 +250,17 @@ const familyRule: DisplayRule = (history, context) => {
   const died = displayTimeAt(history, ['deceased'], language);
   const isDead = died !== null || history['deceasedBoolean'] === true;
   const age = died?.text ?? (died?.start == null ? '' : { date: died.start });
+  // A text may say anything, such as "Alive".
+  const death =
+    'deceasedString' in history
+      ? keyedPhrase('death-stated', { text: age })
+      : joinPhrases([keyedPhrase('died'), age], ' ');
   return {
     kind: 'family',
     ...statusFields(history),
     labels: [keyedPhrase('family')],
     statement: joinPhrases([relation, ...phrasesAt(history, 'name', context)]),
-    qualifiers: [
-      isDead ? joinPhrases([keyedPhrase('died'), age], ' ') : '',
-      conceptName(history['dataAbsentReason'], language),
-    ],
+    qualifiers: [isDead ? death : '', conceptName(history['dataAbsentReason'], language)],
     value: joinPhrases(conditions, '; '),
     time: displayTimeAt(history, ['date'], language),
   };

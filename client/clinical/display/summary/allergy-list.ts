@@ -4,7 +4,7 @@ import type { RecordContext } from '../../meaning/record-context.ts';
 import { identityWarnings } from '../identity-warnings.ts';
 import { headPhrase } from '../line.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
-import { allergyReactions, allergyRiskRank } from '../resources/allergy.ts';
+import { allergyDoubt, allergyReactions, allergyRiskRank } from '../resources/allergy.ts';
 import {
   comparable,
   contentPhrase,
@@ -78,11 +78,12 @@ export function shortAllergyPhrase(main: Item, context: RecordContext): Phrase {
   const has = (member: string, code: RegExp) => (entry: Entry) =>
     conceptCodes(entry.resource[member]).some((one) => code.test(one));
   const isUnsure = current.every(({ resource }) => context.doubtsAbout(resource).isSubjectUnsure);
+  const doubts = current.map(({ resource }) => allergyDoubt(resource, context.language));
   const risk = joinPhrases([
     ...(isUnsure ? identityWarnings(main.resource, context) : []),
     current.every(({ resource }) => mayBeOtherPatient(resource)) ? keyedPhrase('other-patient') : '',
     current.some(has('criticality', /^(high|crith)$/i)) ? keyedPhrase('high-risk') : '',
-    current.every(has('verificationStatus', /^(unconfirmed|presumed)$/)) ? keyedPhrase('unconfirmed') : '',
+    ...(doubts.some(isEmptyPhrase) ? [] : distinctPhrases(doubts)),
     disputed,
   ]);
   const reactions = distinctPhrases(

@@ -125,6 +125,8 @@ export function isOneDate(text: string): boolean {
   return (
     numbers.length > 0 &&
     numbers.length <= 3 &&
+    // As in "3-10 May 2020" or "May 3-10".
+    !/(?<![\d-])\d\d?[–-]\d\d? \p{L}{3}|\p{L}{3}\.? \d\d?[–-]\d\d?(?![\d-])/u.test(day) &&
     numbers.filter(({ length }) => length > 2).length <= 1 &&
     !/^[–.<→-]|[–-] .|^(?:\d\d|\p{L}+)[–-](?:\d\d$|\p{L}+ \d)/u.test(day) &&
     (day.match(/\p{L}+/gu) ?? []).every((word) => DATE_WORD.test(word))

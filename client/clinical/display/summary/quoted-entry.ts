@@ -55,7 +55,10 @@ export function quotedEntries(
     const statuses = [...above, ...statusesOf(row, kind)];
     if (isLeft || RELATIVE.test(above.join()) || statuses.some((one) => UNLISTABLE.test(one)))
       return undefined;
-    const isOver = statuses.some((one) => OVER.test(one) && !NOT_OVER.test(one));
+    // In CDA, "completed" is the status of the observation that found an allergy, and not of the allergy.
+    const endings =
+      kind === 'allergy' ? statuses.map((one) => one.replaceAll(/\bcompleted?\b/gi, '')) : statuses;
+    const isOver = endings.some((one) => OVER.test(one) && !NOT_OVER.test(one));
     return entryOf(row, { kind, isOver, today });
   });
 }

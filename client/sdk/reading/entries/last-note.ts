@@ -7,6 +7,7 @@ import {
   isByClinician,
   isEnteredInError,
   isFromMessage,
+  isHl7Original,
   mayBeOtherPatient,
   objectsOf,
   parseReference,
@@ -74,13 +75,36 @@ export function lastNote(
     .toSorted((a, b) => b.timeMs - a.timeMs)
     .find(
       ({ resource }) =>
-        resource['status'] === 'current' &&
         isByClinician(resource) &&
         ['doctor', 'staff', undefined].includes(authorshipOf(resource)?.claimed) &&
         !hasOtherAuthors(resource, context) &&
-        !isEnteredInError(resource) &&
-        !mayBeOtherPatient(resource) &&
-        !context.isSuperseded(resource) &&
-        displayResource(resource, context).about === null,
+        isCurrent(resource, context),
     )?.record;
 }
+
+/** The letters, files and other notes about the patient that are dated after `note`, newest first. */
+export function lettersAfter(
+  note: OpenedRecord,
+  records: readonly OpenedRecord[],
+  context: RecordContext,
+): Resource[] {
+  const dated = records.flatMap((record) => {
+    const resource = parseRecordResource(record);
+    const isLetter = resource?.resourceType === 'DocumentReference' && !isHl7Original(resource);
+    return isLetter && !isReplaced(record.hit)
+      ? { record, resource, timeMs: writtenMs(resource, record.hit.timeMs) }
+      : [];
+  });
+  const noteMs = dated.find(({ record }) => record === note)?.timeMs ?? Infinity;
+  return dated
+    .filter(({ resource, timeMs }) => timeMs > noteMs && isCurrent(resource, context))
+    .toSorted((a, b) => b.timeMs - a.timeMs)
+    .map(({ resource }) => resource);
+}
+
+const isCurrent = (document: Resource, context: RecordContext): boolean =>
+  document['status'] === 'current' &&
+  !isEnteredInError(document) &&
+  !mayBeOtherPatient(document) &&
+  !context.isSuperseded(document) &&
+  displayResource(document, context).about === null;

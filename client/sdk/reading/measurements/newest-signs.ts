@@ -9,6 +9,8 @@ import { equalBytes } from '#crypto';
 import {
   anyValueKeywords,
   BEDSIDE_CODES,
+  BLOOD_PRESSURE_PANEL,
+  DIASTOLIC,
   GLUCOSE,
   HEART_RATE,
   INDEXED_KEYWORD,
@@ -22,9 +24,11 @@ import {
   seriesWithCode,
   SYSTOLIC,
   TEMPERATURE,
+  unconfirmedSigns,
   WEIGHT,
   type RecordContext,
   type Series,
+  type UnconfirmedSign,
   type VitalSign,
 } from '#client/clinical';
 import { uniqueBy } from '../../network/collections.ts';
@@ -70,6 +74,8 @@ type Interpret<S> = (
 interface Values<S> {
   /** The series of the opened records. Only the latest value of each is checked. */
   readonly series: readonly Series[];
+  /** The newer values that seem to be signs, but join no series. */
+  readonly unconfirmed: readonly UnconfirmedSign[];
   readonly score: S | undefined;
   /** Whether the past 30 days have nothing, not even a record that gives no value. */
   readonly isEmpty: boolean;
@@ -137,18 +143,22 @@ export class NewestSigns {
 
   async #values<S extends Score>(interpret: Interpret<S>): Promise<Values<S>> {
     const { records } = this.#opened;
-    if (records.length === 0) return { series: [], score: undefined, isEmpty: true, times: new Map() };
+    if (records.length === 0)
+      return { series: [], unconfirmed: [], score: undefined, isEmpty: true, times: new Map() };
     const { context, score } = await interpret(records);
-    const all = seriesOf(records.map(toSeriesRecord), context);
+    const readings = records.map(toSeriesRecord);
+    const all = seriesOf(readings, context);
+    const values = latestValues(all, this.#nowMs);
     const isRecent = ({ timeMs }: { readonly timeMs: number }): boolean => timeMs >= this.#nowMs - EARLIER_MS;
     const old = new Set(
       all.flatMap(({ readings }) => readings.flatMap((one) => (isRecent(one) ? [] : one.recordId))),
     );
-    const latest = latestValues(all, this.#nowMs)
+    const latest = values
       .filter(isRecent)
       .flatMap(({ code, timeMs }) => seriesWithCode(all, code).map((series) => ({ series, timeMs })));
     return {
       series: latest.map(({ series }) => series),
+      unconfirmed: unconfirmedSigns(readings, values, context).filter(isRecent),
       score: score && isRecent(score) ? score : undefined,
       isEmpty: latest.length === 0 && records.every(({ hit }) => old.has(idOf(hit))),
       times: new Map(latest.map(({ series, timeMs }) => [series.sign, timeMs])),
@@ -156,12 +166,17 @@ export class NewestSigns {
   }
 
   /** The records that may change the values, in groups that are limited separately. */
-  async #findLate({ times, score }: Values<Score>): Promise<Hit[][]> {
-    const bySign = [...new Set([...WARD_SIGNS, ...times.keys()])].map(async (sign) =>
-      maybeAfter(await this.#findSign(sign), times.get(sign) ?? this.#sinceMs),
+  async #findLate({ series, times, score }: Values<Score>): Promise<Hit[][]> {
+    // The two pressures may have come as separate results.
+    const pressure = latestValues(series, this.#nowMs).find(({ code }) => code === BLOOD_PRESSURE_PANEL.code);
+    const since = new Map(times);
+    if (pressure?.readings.includes(undefined))
+      for (const sign of [SYSTOLIC, DIASTOLIC]) since.set(sign, pressure.timeMs - 1);
+    const bySign = [...new Set([...WARD_SIGNS, ...since.keys()])].map(async (sign) =>
+      maybeAfter(await this.#findSign(sign), since.get(sign) ?? this.#sinceMs),
     );
     const oldestMs = times.size === 0 ? this.#sinceMs : Math.min(...times.values());
-    return await Promise.all([...bySign, this.#findSets(score), this.#findUnindexed(oldestMs)]);
+    return await Promise.all([...bySign, this.#findSets(score), this.#findUntagged(oldestMs)]);
   }
 
   /** A score needs its whole set, even if a wearable has sent newer values of some signs. */
@@ -172,18 +187,24 @@ export class NewestSigns {
     return writtenWith([...own, ...maybeAfter(await this.#findBedside(), score.timeMs)], all);
   }
 
-  /** An older program may have stored a sign under a code for which it knew no tags. */
-  async #findUnindexed(afterMs: number): Promise<Hit[]> {
+  /**
+   * A sign has no tags of its own if its code is unconfirmed, or if an older program did not know it. Of the first kind only
+   * the last few are opened, because a ward's flowsheet has no such tags either.
+   */
+  async #findUntagged(afterMs: number): Promise<Hit[]> {
     const late = maybeAfter(await this.#find(), afterMs);
     if (this.#opened.rest(late).length === 0) return [];
-    const tagged = await Promise.all([
+    const [indexed, ...tagged] = await Promise.all([
       this.#find({ keywords: [INDEXED_KEYWORD] }),
       ...WARD_SIGNS.map((sign) => this.#findSign(sign)),
       this.#find({ anyOf: MEASURED.map(({ code }) => `loinc:${code}`) }),
       this.#findBedside(),
     ]);
     const ids = new Set(tagged.flat().map(idOf));
-    return late.filter((hit) => !ids.has(idOf(hit)));
+    const current = new Set(indexed.map(idOf));
+    return late
+      .filter((hit) => !ids.has(idOf(hit)))
+      .filter((hit, i) => i < FIRST_LATE_RECORDS || !current.has(idOf(hit)));
   }
 
   /** Returns false if the window reaches back that far already. */

@@ -18,7 +18,7 @@ export interface ScoredResult extends UrgentResult {
 
 /**
  * Makes the results of each urgent set one run, shown as its total with the values that scored. If one of them was
- * corrected, the total no longer holds, and they stay separate. A run shows only its worst set, so a value of another open
+ * corrected, the total no longer holds, and they stay separate unless the correction was scored as a set too. A run shows only its worst set, so a value of another open
  * set that is urgent by itself stays separate too.
  */
 export function joinNews2<
@@ -29,14 +29,15 @@ export function joinNews2<
     ({ hit, news2, timeMs }) => `${toHex(hit.writer)}/${news2?.timeMs ?? timeMs}`,
   );
   const joined = [...sets.values()].flatMap((set): { own: T; scored?: T }[] => {
-    const [score] = set
+    // Another urgent result of that moment, such as a glucose, is not part of the score.
+    const signs = set.filter(({ news2, run }) => news2 !== undefined || isSignRun(run));
+    const members = signs.filter(({ hit }) => !isReplaced(hit));
+    const others = set.filter((one) => !members.includes(one));
+    const [score] = members
+      .filter(({ hit }) => members.length === signs.length || hit.previous !== null)
       .flatMap(({ news2 }) => (news2?.isUrgent ? news2 : []))
       .toSorted((a, b) => b.total - a.total || Number(b.isComplete) - Number(a.isComplete));
-    if (score === undefined || set.some(({ hit }) => isReplaced(hit))) return set.map((own) => ({ own }));
-    // Another urgent result of that moment, such as a glucose, is not part of the score.
-    const { members = [], others = [] } = Object.groupBy(set, ({ news2, run }) =>
-      news2 || isSignRun(run) ? 'members' : 'others',
-    );
+    if (score === undefined) return set.map((own) => ({ own }));
     const { total, isComplete, timeMs } = score;
     const resource = {
       resourceType: 'Observation',

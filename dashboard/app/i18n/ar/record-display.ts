@@ -317,10 +317,12 @@ export const recordDisplayAr: DisplayMessages = {
   died: 'حدثت الوفاة',
   'died-before-birth': 'تاريخ الوفاة {date} يسبق الميلاد، تحقق من المصدر',
   'death-disputed': 'الوفاة محل خلاف: ورد في {death} بلاغ وفاة، وورد في {denial} أن المريض على قيد الحياة',
+  'death-stated': 'الوفاة: «{text}»',
   'this-chart': 'هذا السجل',
   'unnamed-source': 'مصدر غير مسمّى',
   'died-on': 'تاريخ الوفاة {date}',
   number: 'الرقم {number}',
+  'social-security-number': 'رقم الضمان الاجتماعي {number}',
   'replaced-record': 'حلّ محله سجل آخر',
   'inactive-record': 'سجل لم يعد مستخدما',
 

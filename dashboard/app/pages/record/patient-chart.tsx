@@ -313,7 +313,7 @@ type OverviewProps = ReturnType<typeof useOverviewCalls> & {
 /** The lists and vital signs, followed by the results, the last note and appointments. */
 function Overview({ chart, categories, keyInformation, latest, appointments, onCheck }: OverviewProps) {
   const { reader, chartRef, base } = chart;
-  const { sections, lastNote, checkpoint } = keyInformation;
+  const { sections, lastNote, newerLetters, checkpoint } = keyInformation;
   // The banner already shows the blood group, so its card appears only if it has more information.
   const cards = sections
     .filter((one) => !isOnlyCounts(one))
@@ -352,7 +352,9 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
         {view.observations && isForClinician && (
           <ObservationTable {...view.observations} latest={view.vitals} base={base} />
         )}
-        {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} state={note} />}
+        {lastNote === undefined ? null : (
+          <LastNote chart={chart} record={lastNote} state={note} letters={newerLetters} />
+        )}
         {isShared ? null : (
           <OutdatedResult.Provider value={outdatedOf(appointments)}>
             <AppointmentsPanel state={appointments} base={base} isComplete={view.proof.gap === undefined} />

@@ -1,9 +1,10 @@
-import { Literal, Panel, PatientBanner, Time } from '../../design/index.ts';
+import { Literal, Panel, PatientBanner } from '../../design/index.ts';
 import type { SummaryView } from '../../worker/record/patient-summary.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { KeyInformationSections } from './key-information.tsx';
 import { ResourceRow, ResourceTags } from './resource-row.tsx';
+import { EntryTime } from '../common/entry-time.tsx';
 
 /**
  * A patient summary: the patient's identity (unless the page already shows it), its date, and the key
@@ -19,13 +20,14 @@ export function PatientSummarySheet({
   /** Whether it also lists entries from after its date. */
   isLive?: boolean;
 }) {
-  const { asOfMs, banner, sections, others } = summary;
+  const { asOfMs, asOfDate, banner, sections, others } = summary;
   return (
     <div class="stack">
       {isAlone ? <PatientBanner banner={banner} /> : null}
       <p>
         <strong>
-          {t('record.summary.as-of')} {asOfMs === null ? t('design.unknown') : <Time atMs={asOfMs} />}
+          {t('record.summary.as-of')}{' '}
+          {asOfMs === null ? t('design.unknown') : <EntryTime date={asOfDate} storedMs={asOfMs} />}
         </strong>{' '}
         {isLive ? null : <span class="soft">{t('record.summary.later')}</span>}
       </p>

@@ -60,21 +60,27 @@ function Values({ moments, news2, isPartial }: Exclude<LatestObservations, strin
           </span>
         </div>
       )}
-      {moments.map(({ timeMs, values }) => (
-        <ul key={timeMs} class="latest-observations">
-          {values.map(({ code, value, reading, details, flags, unchecked }) => (
+      {moments.map(({ timeMs, date, values }) => (
+        <ul key={date ?? timeMs} class="latest-observations">
+          {values.map(({ code, value, reading, details, flags, unchecked, unconfirmed }) => (
             <li key={code}>
-              <span class="soft small">{measurementName(code)}</span>{' '}
+              <span class="soft small">
+                {unconfirmed === undefined ? (
+                  measurementName(code)
+                ) : (
+                  <Literal>{formatPhrase(unconfirmed)}</Literal>
+                )}
+              </span>{' '}
               <strong>
                 <Literal>{formatPhrase(inOwnUnit({ value, reading }))}</Literal>
               </strong>{' '}
               <ResultFlags flags={flags} />
               <UncheckedNote reason={unchecked} />
-              <ValueDetails of={details} />
+              <ValueDetails of={unconfirmed === undefined ? details : { word: 'unconfirmed' }} />
             </li>
           ))}
           <li class="soft small">
-            <Ago atMs={timeMs} />
+            {date === undefined ? <Ago atMs={timeMs} /> : <Literal>{formatPhrase({ date })}</Literal>}
           </li>
         </ul>
       ))}

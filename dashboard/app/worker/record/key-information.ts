@@ -3,6 +3,7 @@ import {
   buildDisplayContext,
   ClientError,
   lastNote,
+  lettersAfter,
   mapPerClient,
   ownerIn,
   ownerResource,
@@ -20,6 +21,7 @@ import {
   buildPatientBanner,
   contactPointsOf,
   correctedMedicineLine,
+  displayResource,
   lettersWithResults,
   linkPhrase,
   LIST_OF_SECTION,
@@ -135,6 +137,8 @@ export interface KeyInformationView {
   resultLetters?: SourceLink[] | undefined;
   /** Hex id of the newest note by a clinician. */
   lastNote?: string | undefined;
+  /** The letters that are newer than that note, newest first. */
+  newerLetters?: SourceLink[] | undefined;
   /**
    * Set if a checkpoint selected the older records. Holds its author's hex id and the time that it covers up
    * to.
@@ -194,6 +198,7 @@ export async function loadKeyInformation(
       ...(urls && { urls }),
     });
     const note = lastNote(records, displayContext);
+    const letters = note ? lettersAfter(note, records, displayContext) : [];
     // Each list states by itself what is withheld or not shared.
     const reasons = missing.flatMap(({ reason }) =>
       reason === 'withheld' || reason === 'not-shared' ? [] : reason,
@@ -222,6 +227,10 @@ export async function loadKeyInformation(
       rights: entryRights(chart),
       resultLetters: linksTo(lettersWithResults(displayContext), records),
       lastNote: note && toHex(note.hit.recordId),
+      newerLetters: linksTo(
+        letters.map((resource) => ({ resource, display: displayResource(resource, displayContext) })),
+        records,
+      ),
       checkpoint: checkpoint && {
         author: toHex(checkpoint.author),
         authorName: '',

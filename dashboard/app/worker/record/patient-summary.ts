@@ -22,6 +22,8 @@ import { resourceDisplayView, type ResourceDisplayView } from './resource-view.t
 export interface SummaryView extends Omit<KeyInformationView, 'proof'> {
   /** When it was written; null if unknown. */
   asOfMs: number | null;
+  /** Set if the document gives no time of day. */
+  asOfDate?: string;
   others: ResourceDisplayView[];
 }
 
@@ -64,7 +66,8 @@ export function patientSummaryView(
     urls,
     ...(known === undefined ? {} : { known }),
   });
-  const asOfMs = Date.parse(textOf(composition['date']) ?? '');
+  const written = textOf(composition['date']) ?? '';
+  const asOfMs = Date.parse(written);
   const { held, ...keyInformation } = buildKeyInformationView(
     displayContext,
     [],
@@ -73,6 +76,7 @@ export function patientSummaryView(
   return {
     ...keyInformation,
     asOfMs: Number.isNaN(asOfMs) ? null : asOfMs,
+    ...(!written.includes('T') && { asOfDate: written }),
     others: entries
       .filter(({ resource }) => !held.has(resource) && !FRAME.includes(resource.resourceType))
       .map(({ resource }) => resourceDisplayView(resource, displayContext))

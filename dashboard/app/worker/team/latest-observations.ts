@@ -1,5 +1,6 @@
 /** Loads the latest vital signs for rows of a patient list, from people and devices alike. */
 import { equalBytes, toHex } from '#crypto';
+import type { Phrase } from '#client/clinical';
 import { treatingShares } from '#consensus/ledger';
 import {
   ClientError,
@@ -25,13 +26,23 @@ import { shareAccess, sharedChart } from '../sharing/share-reader.ts';
 import { openTogether } from './ward-banners.ts';
 import { WARD_PATIENTS_MAX } from './ward-list.ts';
 
+interface WardValue extends Pick<
+  VitalView,
+  'code' | 'value' | 'reading' | 'details' | 'flags' | 'unchecked'
+> {
+  /** The source's name for a value that only seems to be this sign. */
+  unconfirmed?: Phrase;
+}
+
 /** `none`: nothing was recorded recently. `unread`: it is unknown whether anything was. */
 export type LatestObservations =
   | {
       /** The newest value of each sign, grouped by their time, newest first. */
       moments: {
         timeMs: number;
-        values: Pick<VitalView, 'code' | 'value' | 'reading' | 'details' | 'flags' | 'unchecked'>[];
+        /** Set if the source gave no time of day. */
+        date?: string;
+        values: WardValue[];
       }[];
       news2: ScoredSet | undefined;
       /** Set if a recent record was not opened, which may have a newer value. */
@@ -150,25 +161,34 @@ async function readRows(
 
 async function readRow(chart: ChartAccess, signs: NewestSigns): Promise<Row> {
   let birthDate: string | undefined;
-  const { series, score, isComplete, isCapped, isEmpty } = await signs.read(async (records) => {
+  const { series, unconfirmed, score, isComplete, isCapped, isEmpty } = await signs.read(async (records) => {
     // Use the chart's display context, so that values are flagged with the same age and limits as in the chart.
     const context = await loadDisplayContext(chart, records);
     birthDate = context.birthDate;
     return { context, score: scoredSets(records, context)[0] };
   });
-  const vitals = latestVitals(series);
+  const vitals: (WardValue & Pick<VitalView, 'timeMs' | 'date'>)[] = [
+    ...latestVitals(series),
+    ...unconfirmed.map(({ name, written, ...one }) => ({
+      ...one,
+      unconfirmed: name,
+      ...(!written.includes('T') && { date: written }),
+    })),
+  ];
   const isSettled = isComplete && (vitals.length === 0 || (await isAgeRead(chart, birthDate)));
   const isPartial = !isSettled || isCapped;
   if (vitals.length === 0) return { latest: isEmpty && !isPartial ? 'none' : 'unread', isSettled };
-  const moments = [...Map.groupBy(vitals, ({ timeMs }) => timeMs)].map(([timeMs, same]) => ({
-    timeMs,
-    values: same.map(({ code, value, reading, details, flags, unchecked }) => ({
+  const moments = [...Map.groupBy(vitals, ({ timeMs, date }) => date ?? timeMs)].map(([when, same]) => ({
+    timeMs: same[0]?.timeMs ?? 0,
+    ...(typeof when === 'string' && { date: when }),
+    values: same.map(({ code, value, reading, details, flags, unchecked, unconfirmed: name }) => ({
       code,
       value,
       ...(reading && { reading }),
       ...(details && { details }),
       flags,
       ...(unchecked && { unchecked }),
+      ...(name && { unconfirmed: name }),
     })),
   }));
   moments.sort((a, b) => b.timeMs - a.timeMs);

@@ -395,6 +395,8 @@ describe('the entry that a quoted row proposes', () => {
     ['drug', table('Medication|Stop', 'Iron|02/03/2024'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|02/13/24'), { isOver: true }],
     ['drug', table('Medication|Stop', 'Iron|02/09/2024'), { isOver: false }],
+    ['allergy', table('Substance|Status', 'Latex|Completed'), { isOver: false }],
+    ['drug', table('Medication|Status', 'Iron|Completed'), { isOver: true }],
     ['condition', 'Resolved concerns<br/>Problem #1<br/>Gout', { name: 'Gout', isOver: true }],
     ['condition', table('Problem|Dates', 'Gout|Mar 2001 - 2003'), { since: '2001-03', isOver: true }],
   ] as const)('%s: %s', (kind, text, expected) => {
@@ -404,6 +406,13 @@ describe('the entry that a quoted row proposes', () => {
       .at(-1);
     expect({ entry }).toMatchObject({ entry: expected });
   });
+});
+
+it.each(['3-10 May 2020', 'May 3-10, 2020'])('keeps the period "%s" on a medicine’s short line', (period) => {
+  const [list] = buildKeyInformation(
+    contextOf(letter(table('Medication|Start date', `Iron|${period}`))),
+  ).flatMap(({ quotes }) => quotes.flatMap((quote) => quotedList(quote) ?? []));
+  expect(list?.rows.at(-1)).toMatchObject({ name: 'Iron', text: expect.stringContaining(period) });
 });
 
 it('points only to the letters that have results', () => {

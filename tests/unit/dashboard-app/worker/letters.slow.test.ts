@@ -46,6 +46,26 @@ it('shows an imported letter as its author’s, and offers its rows unless it is
   });
 });
 
+it('names a letter beside the last note only if it is newer', async () => {
+  using scene = await openScene();
+  const { alice, doctors } = scene;
+  await doctors.import(letter(2018, allergyTo('Abacavir')));
+  await doctors.import(letter(2020, allergyTo('Latex')));
+  await doctors.create({
+    resourceType: 'DocumentReference',
+    status: 'current',
+    date: '2019-06-01T10:00:00Z',
+    content: [{ attachment: { contentType: 'text/plain', data: btoa('Feels well.') } }],
+  });
+  const view = await recordCalls['record.getKeyInformation'](fakeWorkerContext(alice, 'doctor'), {
+    patient: toHex(scene.patient),
+  });
+  expect(view.lastNote).toBeDefined();
+  expect(view.newerLetters?.map(({ title }) => JSON.stringify(title))).toEqual([
+    expect.stringContaining('2020'),
+  ]);
+});
+
 const letterAbout = (name: string, born: string, allergen: string) =>
   letter(2019, allergyTo(allergen), {
     header: `<recordTarget><patientRole><patient><name>${name}</name><birthTime value="${born}"/></patient></patientRole></recordTarget>`,

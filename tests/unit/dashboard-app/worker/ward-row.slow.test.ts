@@ -2,7 +2,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { DAY_MS, HOUR_MS } from '#base';
 import { toHex } from '#crypto';
-import { HEART_RATE, measure, TEMPERATURE, type Resource } from '#client/clinical';
+import { DIASTOLIC, HEART_RATE, measure, SYSTOLIC, TEMPERATURE, type Resource } from '#client/clinical';
 import { resourceRecord } from '#client/sdk';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { getLatestObservations } from '../../../../dashboard/app/worker/team/latest-observations.ts';
@@ -25,6 +25,7 @@ async function openWard() {
     maria,
     alice,
     page,
+    taken,
     pulse: (value: number, hoursAgo: number) => measure(HEART_RATE, { value }, taken(hoursAgo)),
     temperature: (value: number, hoursAgo: number) => measure(TEMPERATURE, { value }, taken(hoursAgo)),
     write: (...resources: Resource[]) =>
@@ -72,6 +73,40 @@ it.each(Object.keys(CASES))('agrees with the chart if %s', async (name) => {
   expect(JSON.stringify(vitals.map(({ value }) => value))).toContain('135');
   expect(row).toMatchObject({ moments: [{ values: vitals.map(({ code, value }) => ({ code, value })) }] });
   expect(row).not.toHaveProperty('isPartial');
+});
+
+it('joins two pressures that came as separate results', async () => {
+  const { write, taken, pulse, row } = await openWard();
+  const moment = taken(2);
+  await write(measure(DIASTOLIC, { value: 68 }, moment));
+  await write(measure(SYSTOLIC, { value: 112 }, moment));
+  for (const hours of times(8, (i) => 1 - i / 10)) await write(pulse(70, hours));
+  expect(JSON.stringify(await row())).toContain('"112","/","68"');
+});
+
+it('gives a value that has only a day no time', async () => {
+  const { write, pulse, taken, row } = await openWard();
+  const date = taken(24).effective.slice(0, 10);
+  await write({ ...pulse(70, 0), effectiveDateTime: date });
+  expect(await row()).toMatchObject({ moments: [{ date }] });
+});
+
+it.each([
+  ['an unconfirmed code', { code: { coding: [{ system: 'urn:ward', code: 'P1' }], text: 'Pulse' } }],
+  ['an unknown unit', { valueQuantity: { value: 135, unit: 'Schl.' } }],
+])('shows a newer value with %s beside the older one, until a confirmed one follows', async (_, odd) => {
+  const { write, pulse, temperature, row } = await openWard();
+  await write(pulse(70, 5));
+  await write({ ...pulse(135, 2), ...odd });
+  for (const hours of times(8, (i) => 1 - i / 10)) await write(temperature(37, hours));
+  const [, newer, older] = (await row()).moments;
+  expect([newer.values, older.values]).toMatchObject([
+    [{ unconfirmed: expect.anything() }],
+    [{ code: HEART_RATE.code }],
+  ]);
+  expect(JSON.stringify(newer)).toContain('135');
+  await write(pulse(80, 0));
+  expect(JSON.stringify(await row())).not.toContain('unconfirmed');
 });
 
 it('has no value from before the last 30 days, however late it is entered', async () => {

@@ -9,14 +9,16 @@ const SHOWN_MAX = 3;
 export function ResultLetters({
   letters,
   base,
+  label = t('record.results.letters'),
 }: {
   letters: readonly SourceLink[] | undefined;
   base: string;
+  label?: string;
 }) {
   if (letters === undefined) return null;
   return (
     <p class="result-letters small">
-      {t('record.results.letters')}{' '}
+      {label}{' '}
       {letters.slice(0, SHOWN_MAX).map(({ record, title }) => (
         <a key={record} href={`${base}/records/${record}`}>
           {formatPhrase(title)}

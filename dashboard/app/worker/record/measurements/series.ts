@@ -9,6 +9,8 @@ import {
   type Series,
   type SeriesReading,
   type SeriesSummary,
+  analyteByCode,
+  convertLabValue,
   type PatientLimits,
   unitText,
   urgentMeasureOf,
@@ -34,7 +36,7 @@ export interface SeriesView {
     code: string;
     /** The normal range, or null if there is none. An open side is infinite. */
     usual: [number, number] | null;
-    /** The patient's own alert limits, if she has any for this measure. `unit` is set if they are not in the plot's. */
+    /** The patient's own alert limits, if she has any for this measure. `unit` is set if they cannot be converted to the plot's. */
     limits?: UrgentRange & { unit?: string };
     /** One value per timestamp; NaN where this component was not measured. */
     values: Float64Array;
@@ -147,7 +149,11 @@ function ownLimits(
   const limits = measure && own[measure.code];
   if (measure === undefined || limits === undefined) return {};
   const unit = unitText(measure.ucum);
-  return { limits: unit === plotUnit ? limits : { ...limits, unit } };
+  if (unit === plotUnit) return { limits };
+  const [low, high] = [limits.low, limits.high].map((limit) =>
+    limit === null ? null : convertLabValue(limit, measure.ucum, plotUnit, analyteByCode(measure.code)),
+  );
+  return { limits: low === undefined || high === undefined ? { ...limits, unit } : { low, high } };
 }
 
 /** A wearable's record holds hundreds of values, so each id crosses to the page only once. */
