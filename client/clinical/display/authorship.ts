@@ -1,7 +1,7 @@
 /** Phrases for an entry's authors and for its latest change. */
 import { changeOf } from '../identity/clinical-change.ts';
 import { authorshipOf, type Authorship } from '../identity/authorship.ts';
-import { isNotAtSource } from '../not-at-source.ts';
+import { isNotAtSource } from '../identity/not-at-source.ts';
 import type { JsonObject } from '../resource.ts';
 import { joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../wording/phrase.ts';
 import { mayBeOtherPatient } from '../identity/undone-merge.ts';

@@ -5,7 +5,7 @@
 import { hasPassed, isAhead } from '../datatypes/clock.ts';
 import { withoutConceptExtensions } from '../datatypes/codeable-concept.ts';
 import { durationMs } from '../datatypes/duration.ts';
-import { metaWithSourceMark } from '../not-at-source.ts';
+import { metaWithSourceMark } from '../identity/not-at-source.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import {
   CHANGE_URL,

@@ -2,7 +2,7 @@
  * The tag for a pulled entry that its source no longer exports. Absence proves nothing, because a source may export only
  * recent or active entries, so the entry keeps its status and readers show the tag beside it.
  */
-import { isObject, objectsOf, type JsonObject } from './resource.ts';
+import { isObject, objectsOf, type JsonObject } from '../resource.ts';
 
 const TAG = { system: 'urn:phr-mesh:pull', code: 'not-at-source', display: 'No longer at the source' };
 
