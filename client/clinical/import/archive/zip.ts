@@ -80,14 +80,14 @@ export async function listZip(
     // Names are only shown, never used as paths.
     filenameValidation: 'tolerant',
   });
-  const entries: Entry[] = [];
   const fail = (): never => {
     throw reader.failure();
   };
+  // An entry takes 5 kB of memory, so they are counted before any is kept.
   const listing = zip.getEntriesGenerator();
-  for (let next = await listing.next().catch(fail); !next.done; next = await listing.next().catch(fail))
-    if (entries.push(next.value) > ARCHIVE_FILES_MAX)
-      throw new RecordsError('too-large', { filesMax: ARCHIVE_FILES_MAX });
+  for (let count = 1; !(await listing.next().catch(fail)).done; count += 1)
+    if (count > ARCHIVE_FILES_MAX) throw new RecordsError('too-large', { filesMax: ARCHIVE_FILES_MAX });
+  const entries = await zip.getEntries().catch(fail);
   if (await hasUncountedEntry(reader, zip.directoryOffset ?? 0, entries)) fail();
   const files = entries
     // A damaged attribute must not turn a file into a folder.
