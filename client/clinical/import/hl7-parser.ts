@@ -23,8 +23,8 @@ import { stageOf } from '../hl7/revision.ts';
 /** Maximum file size. The whole file is held in memory, because its last message may correct its first. */
 const FILE_BYTES_MAX = 32 * 1024 * 1024;
 /**
- * Maximum resources per patient. Each message is compared with the patient's earlier resources, so the time
- * is quadratic.
+ * Maximum resources that a file adds for one patient. Each message is compared with the patient's earlier resources,
+ * so the time is quadratic.
  */
 const PATIENT_RESOURCES_MAX = 20_000;
 
@@ -110,6 +110,8 @@ class FileCharts {
   readonly #charts: Map<string, Map<string, Resource>>;
   /** The resources that this file has changed, by `Type/id`. */
   readonly #sources = new Map<string, { line: number; recorded: string; subject: string; before: unknown }>();
+  /** The number of each subject's resources from earlier files. */
+  readonly #earlierCounts: ReadonlyMap<string, number>;
   readonly #digests = new Set<string>();
   /** The restricted resources. They are marked in their origin, because a label would change their import ids. */
   readonly #restricted = new Set<string>();
@@ -119,6 +121,7 @@ class FileCharts {
   /** @param charts the resources from earlier files, by subject; this file's changes are made in place */
   constructor(charts: Map<string, Map<string, Resource>>) {
     this.#charts = charts;
+    this.#earlierCounts = new Map(Array.from(charts, ([subject, { size }]) => [subject, size]));
   }
 
   *add(message: PatientMessage, line: number): Generator<Rejection> {
@@ -129,7 +132,7 @@ class FileCharts {
     const id = this.#patientIdOf(message);
     const subject = `Patient/${id}`;
     const chart = this.#charts.get(subject) ?? new Map<string, Resource>();
-    if (chart.size > PATIENT_RESOURCES_MAX)
+    if (chart.size - (this.#earlierCounts.get(subject) ?? 0) > PATIENT_RESOURCES_MAX)
       return yield {
         kind: 'reject',
         line,

@@ -90,6 +90,24 @@ describe('import size limits', () => {
     expect(await outcome(name, content)).toEqual({ values: [], said: expect.stringContaining(limit) });
   });
 
+  it('counts only the resources that an HL7 file adds', async () => {
+    const message = (order: string): Uint8Array[] => [
+      strToU8(
+        `MSH|^~\\&|LAB|EAST|||20260203070000||ORU^R01|${order}|P|2.5.1\rPID|1||7^^^EAST^MR||Rossi^Maria||19610412\r` +
+          `OBR|1||${order}|K^Potassium|||20260203070000\rOBX|1|NM|2823-3^Potassium^LN||7.4|mmol/L|||||F\r`,
+      ),
+    ];
+    const read = async (order: string, more = {}) =>
+      await Array.fromAsync(
+        (await openRecords(message(order), { name: 'a.hl7', zone: 'UTC', ...more })).items,
+      );
+    const { resource: patient } = (await read('A1')).find((one) => one.resource?.resourceType === 'Patient');
+    const long = new Map(Array.from({ length: 20_001 }, (_, i) => [`Basic/${i}`, { resourceType: 'Basic' }]));
+    const charts = async () => new Map([[`Patient/${patient.id}`, long]]);
+    const items = await read('A2', { earlier: { charts } });
+    expect(items.flatMap(({ resource }) => resource?.valueQuantity?.value ?? [])).toEqual([7.4]);
+  });
+
   it('scales the limit with the size of the archive, and counts nested archives towards it', () => {
     const budget = new UnpackBudget(100e6);
     budget.spend(15e9);
