@@ -52,7 +52,7 @@ async function findTwin(): Promise<void> {
 }
 
 beforeAll(async () => {
-  fixture = await ClockFixture.open('journey reopening', 26_700, undefined, 6);
+  fixture = await ClockFixture.open('journey reopening', 26_700, undefined, { rules: 6 });
   const { nodes } = fixture;
   const join = (given: string, role: 'doctor' | 'patient', at: NodeName) =>
     fixture.admit(given.toLowerCase(), { role, given, family: 'Lind', at });

@@ -23,10 +23,10 @@ export class ClockFixture {
     seed: string,
     fromPort: number,
     mail?: MailOptions,
-    rules?: number,
+    founding?: Parameters<typeof FourNodes.open>[3],
   ): Promise<ClockFixture> {
     await ensureBuilt();
-    return new ClockFixture(await FourNodes.open(seed, fromPort, mail, { rules }), await launchChromium());
+    return new ClockFixture(await FourNodes.open(seed, fromPort, mail, founding), await launchChromium());
   }
 
   /** Like `open`, with a delay between the browser and the nodes. */

@@ -12,7 +12,7 @@ import {
   prescription,
   unclassified,
 } from './scene.ts';
-import { eraseEntry } from '../support/erasure.ts';
+import { completeRequests, eraseEntry } from '../support/erasure.ts';
 
 describe('a directive or an unclassified entry', () => {
   it('reaches a running share, and the last release imports no duplicate', async () => {
@@ -105,6 +105,7 @@ describe('a Binary or a Medication', () => {
     expect((await own.search({ type: 'Binary' })).entries).toHaveLength(1);
     for (const entry of (await own.search({ type: 'DocumentReference' })).entries)
       await eraseEntry(scene.world.network, own, entry);
+    await completeRequests(scene.world.network, pat);
     expect(
       (await pat.records.search({ patient, categories: ['document'], keywords: '*', withRefiled: true }))
         .hits,

@@ -15,7 +15,7 @@ import {
   unclassified,
 } from './scene.ts';
 import { useLiveTimers } from '../support/live.ts';
-import { eraseEntry, passErasureWait } from '../support/erasure.ts';
+import { completeRequests, eraseEntry } from '../support/erasure.ts';
 
 const consents = async (chart) =>
   (await chart.search({ type: 'Consent' })).entries.filter(({ resource }) => resource.id === 'd');
@@ -178,15 +178,16 @@ describe('bringing in what an earlier release stored', () => {
     const shared = await scene.give();
     await scene.doctors.import(bundle(prescription('shared', 'active')));
     expect(await everyWord(shared)).toBe('zqshared');
+    // The drug stays as long as the doctor's prescription needs it.
+    const { entries } = await scene.doctors.search({ type: 'MedicationRequest' });
+    const active = entries.find(({ resource }) => resource.status === 'active');
+    await scene.doctors.update(active, { ...active.resource, status: 'entered-in-error' });
     expect(await scene.own.undoImport()).toMatchObject({
       erased: 2,
       changedSince: 0,
       waitingUntilMs: expect.any(Number),
     });
-    const { erasure } = await scene.world.as('pat');
-    passErasureWait(scene.world.network);
-    for (const { records } of await erasure.requests(scene.world.patient))
-      await erasure.erase(scene.world.patient, records);
+    await completeRequests(scene.world.network, scene.pat);
     expect(await everyWord(shared)).toBe('');
   });
 });

@@ -33,6 +33,13 @@ export async function eraseEntry(network: FakeNetwork, chart: Chart, ...call: Pa
   return await chart.erase(...call);
 }
 
+/** Completes her requests, as the page of alerts does. An entry that is gone no longer leads to its waiting copies. */
+export async function completeRequests(network: FakeNetwork, { erasure, keys }: PhrClient): Promise<void> {
+  passErasureWait(network);
+  for (const { records } of await erasure.requests(keys.id))
+    if (records) await erasure.erase(keys.id, records);
+}
+
 /** Erases records of which a clinician wrote some. */
 export async function eraseRecords(network: FakeNetwork, patient: PhrClient, ids: readonly Uint8Array[]) {
   await makeErasable(network, patient, ids);

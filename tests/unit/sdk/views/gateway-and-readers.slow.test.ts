@@ -11,7 +11,7 @@ import { parseRecordResource } from '#client/sdk';
 import { until } from '../../../until.ts';
 import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
 import { loadReleasedGateway, MonitoredPatient, PRESSURE, valuesIn, WEIGHT } from './monitored-patient.ts';
-import { eraseEntry } from '../support/erasure.ts';
+import { completeRequests } from '../support/erasure.ts';
 
 const offline = (): Promise<never> => Promise.reject(new TypeError('offline'));
 const online = (_path: string, send: () => Promise<Response>): Promise<Response> => send();
@@ -289,7 +289,8 @@ describe('the gateway of release 0.5.0', () => {
     const { maria, alice } = home.fixture;
     const record = await home.recordOf(177);
     await alice.chart({ patient: home.patient }).create({ ...parseRecordResource(record)!, id: 'copy' });
-    await eraseEntry(home.fixture.network, maria.chart(), record.hit);
+    await maria.chart().erase(record.hit);
+    await completeRequests(home.fixture.network, maria);
     expect(await home.stored()).toEqual([60, 140]);
   });
 

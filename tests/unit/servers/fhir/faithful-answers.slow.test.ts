@@ -362,6 +362,9 @@ it('reports deletions, corrections and erasures to subscribers and incremental e
     'Observation/erased',
   ]);
 
+  // The erasure's wait has put the ledger ahead of this computer's clock.
+  vi.setSystemTime(ward.network.timeMs + 1000);
+  onTestFinished(() => void vi.useRealTimers());
   const restarted = await ward.start();
   const headers = { prefer: 'respond-async' };
   const job = (await restarted.call('GET', `$export?_since=${transactionTime}`, { headers })).headers[

@@ -131,13 +131,13 @@ it('recognises a resend after an erasure by record ids, which is how the pages c
   using scene = await openScene();
   const { pat, own, doctors } = scene;
   await doctors.import(message(1, obx()));
-  const { erased } = await own.erase((await own.search({ type: 'Observation' })).entries[0]!, {
+  const { waiting } = await own.erase((await own.search({ type: 'Observation' })).entries[0]!, {
     dryRun: true,
   });
   await eraseRecords(
     scene.world.network,
     pat,
-    erased.map(({ id }) => id),
+    waiting.map(({ id }) => id),
   );
   expect((await doctors.import(message(2, obx()))).stored).toBe(0);
 });
