@@ -131,6 +131,7 @@ it('recognises a resend after an erasure by record ids, which is how the pages c
   using scene = await openScene();
   const { pat, own, doctors } = scene;
   await doctors.import(message(1, obx()));
+  const resend = message(2, obx());
   const { waiting } = await own.erase((await own.search({ type: 'Observation' })).entries[0]!, {
     dryRun: true,
   });
@@ -139,5 +140,5 @@ it('recognises a resend after an erasure by record ids, which is how the pages c
     pat,
     waiting.map(({ id }) => id),
   );
-  expect((await doctors.import(message(2, obx()))).stored).toBe(0);
+  expect((await doctors.import(resend)).stored).toBe(0);
 });
