@@ -1,8 +1,11 @@
 /** What people do in the chart itself, through the pages' forms or the SDK. */
 import { toHex } from '#crypto';
-import type { ChartEntry } from '#client/sdk';
+import type { Chart, ChartEntry } from '#client/sdk';
+import { isPatientAct } from './entrances.ts';
 import { resourceRows, shows, type Row } from './rows.ts';
 import type { Sending } from './routes.ts';
+import type { Delivery } from './servers.ts';
+import { isListed } from './topics.ts';
 import { isoTime } from './wording.ts';
 import { coded, HL7, instant, type Json } from './writers/fhir.ts';
 
@@ -56,13 +59,13 @@ export async function enterByForm(sending: Sending<unknown>): Promise<unknown> {
   return await call('entry.addChartEntry', { ...ref, entry });
 }
 
-/** The entries that the doctor would pick to change a fact. A pressure may be two. */
+/** The entries that the doctor, or the patient for her own acts, would pick to change a fact. A pressure may be two. */
 async function findEntries({
   scene,
   event,
   stored,
 }: Sending<unknown>): Promise<[ChartEntry, ...ChartEntry[]]> {
-  const { entries } = await scene.session('doctor').chart.search({});
+  const { entries } = await scene.session(isPatientAct(event) ? 'patient' : 'doctor').chart.search({});
   // HL7 stores a report and its text as two entries.
   const { topic } = stored!;
   const isIt = (row: Row): boolean =>
@@ -75,13 +78,27 @@ async function findEntries({
   return found as [ChartEntry];
 }
 
+/** The records of the reports that hold these results, which the doctor reviews with them. */
+async function reportsOf({ scene }: Sending<unknown>, results: readonly ChartEntry[]): Promise<string[]> {
+  const { entries } = await scene.session('doctor').chart.search({ type: 'DiagnosticReport' });
+  const ids = results.map(({ resource }) => String(resource?.['id']));
+  return entries
+    .filter(({ resource }) => ids.some((id) => JSON.stringify(resource?.['result'] ?? []).includes(id)))
+    .map(({ id }) => toHex(id));
+}
+
 export async function changeByForm(sending: Sending<unknown>): Promise<unknown> {
   const { scene, event, wording } = sending;
   const { call, ref } = scene.session('doctor');
-  const records = (await findEntries(sending)).map(({ id }) => toHex(id));
+  const entries = await findEntries(sending);
+  const records = entries.map(({ id }) => toHex(id));
   const { kind } = wording.topic;
   const target = { ...ref, record: records[0]! };
-  if (event === 'review') return await call('alerts.acknowledge', { patient: ref.patient, records });
+  if (event === 'review')
+    return await call('alerts.acknowledge', {
+      patient: ref.patient,
+      records: [...records, ...(await reportsOf(sending, entries))],
+    });
   if (event === 'withdraw') {
     for (const record of records) await call('entry.markEnteredInError', { ...ref, record });
     return undefined;
@@ -122,4 +139,29 @@ export async function changeBySdk(sending: Sending<unknown>, corrected: Json): P
     });
   }
   return undefined;
+}
+
+/** The chart object through which the patient imported each fact, by its serial. It can undo that import. */
+export const importers = (): Map<number, Chart> => new Map();
+
+export async function actAsPatient(sending: Sending<unknown>): Promise<Delivery> {
+  const { scene, event, wording } = sending;
+  if (event === 'undo') {
+    await scene.once(importers).get(wording.serial)!.undoImport();
+    return 'stored';
+  }
+  const { chart } = scene.session('patient');
+  const entries = await findEntries(sending);
+  if (event === 'withhold') {
+    for (const entry of entries) await chart.withhold(entry, { withLine: isListed(wording.topic) });
+    return 'stored';
+  }
+  for (const entry of entries) {
+    // One entry may take the next with it.
+    const { entries: left } = await chart.search({});
+    if (!left.some(({ id }) => toHex(id) === toHex(entry.id))) continue;
+    const { waiting } = await chart.erase(entry, { includeShared: true });
+    if (waiting.length > 0) return 'requested';
+  }
+  return 'stored';
 }

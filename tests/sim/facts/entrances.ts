@@ -12,6 +12,7 @@ export type Format = 'fhir' | 'hl7' | 'table' | 'cda' | 'device' | 'form';
 /**
  * What can happen to a fact. `stale` is its first version again, or with a value an earlier one that was overtaken. `copy` is the same fact by
  * another route, which knows nothing of the first. With `review`, her doctor acknowledges the present version.
+ * The patient herself can `withhold` a fact from her colleague's share, `erase` it, and `undo` its import.
  */
 export const EVENTS = [
   'new',
@@ -23,15 +24,20 @@ export const EVENTS = [
   'stale',
   'copy',
   'review',
+  'withhold',
+  'erase',
+  'undo',
 ] as const;
 export type Event = (typeof EVENTS)[number];
+
+export const isPatientAct = (event: Event): boolean => ['withhold', 'erase', 'undo'].includes(event);
 
 export interface Route {
   readonly format: Format;
   /** Routes with the same source can change each other's entries. The `chart` can change anybody's. */
   readonly source: string;
   readonly kinds: readonly Kind[];
-  /** Besides `new`, `copy` and `review`. */
+  /** Besides `new`, `copy`, `review` and the patient's acts. */
   readonly events: readonly Event[];
   /** Whether what it sends names the patient, and so can name somebody else. */
   readonly namesPatient: boolean;

@@ -16,6 +16,8 @@ export const FAULTS = {
   missing: 'it is missing',
   value: 'it has a value that nobody sent',
   stranger: "somebody else's fact is shown as hers",
+  leak: 'a withheld fact is in the share',
+  remains: 'an erased fact is still shown',
   outdated: 'a replaced, ended or withdrawn version is shown as current',
   ended: 'a current fact is shown as ended, void or somebody else’s',
   date: 'it has the wrong date',
@@ -92,6 +94,12 @@ function isNoise({ list, isMarked }: Row, wording: Wording, model: Model): boole
   return model.isHistory(wording) && !meaning.isUrgent && !flag && !topic.hasNoLimits && version === 1;
 }
 
+/** What is wrong with any row of this fact, even one that is struck out. */
+function judgePresence({ state, withheld }: Fact, model: Model): Fault | undefined {
+  if (state === 'gone') return 'remains';
+  return model.isShare && withheld === 'yes' ? 'leak' : undefined;
+}
+
 /** @param wording the version that the row shows */
 function judgeRow(row: Row, fact: Fact, wording: Wording, model: Model): Fault | undefined {
   if (isOutsider(wording.subject)) return 'stranger';
@@ -138,14 +146,19 @@ export function judge(place: Place, rows: readonly Row[], model: Model): Verdict
         fact,
         wording,
         row,
-        fault: judgeRow(row, fact, wording, model),
+        fault: judgePresence(fact, model) ?? judgeRow(row, fact, wording, model),
       })),
     );
     const named = facts.find(({ topic }) => topic.pattern.test(row.text) && hasValue(row, topic));
     if (readings.length === 0 && named && row.state !== 'void')
       verdicts.push({ fault: 'value', fact: named, wording: named.sent[0]!.wording, row });
     // A row is right if it is right for any version that it may stand for.
-    if (readings.length > 0 && readings.every(({ fault }) => fault)) verdicts.push(readings[0] as Verdict);
+    if (
+      readings.length > 0 &&
+      readings.every(({ fault }) => fault) &&
+      !(place.keepsErased && readings.some(({ fault }) => fault === 'remains'))
+    )
+      verdicts.push(readings[0] as Verdict);
   }
 
   for (const fact of model.current) {
@@ -187,6 +200,7 @@ export function judge(place: Place, rows: readonly Row[], model: Model): Verdict
   for (const fact of place.keepsEnded ? facts : [])
     if (
       fact.state === 'ended' &&
+      !(model.isShare && fact.withheld) &&
       !rows.some(({ text, state }) => state !== 'void' && fact.topic.pattern.test(text))
     )
       verdicts.push({ fault: 'missing', fact, wording: fact.now! });

@@ -94,7 +94,7 @@ program
   .option('--prefer <names>', 'give each fact these spellings or slots, as far as they fit', list)
   .option(
     '--without <names>',
-    'leave out these spellings, slots, routes, topics, kinds, events and subjects',
+    'leave out these spellings, slots, routes, topics, kinds, events and subjects, or twins',
     list,
   )
   .option('--shrink <number>', 'how many failures to shrink', Number, 1)

@@ -1,9 +1,9 @@
 /** The truth: what each fact's source and her clinicians last said of it. It imports nothing of the product. */
-import { ROUTES } from './entrances.ts';
+import { isPatientAct, ROUTES } from './entrances.ts';
 import type { Person } from './people.ts';
 import { spell, type Spelled } from './spell.ts';
 import { topicOf, type Step } from './story.ts';
-import type { Topic } from './topics.ts';
+import { isListed, type Topic } from './topics.ts';
 import { DAY_MS, HOUR_MS, type Wording } from './wording.ts';
 
 export interface Fact {
@@ -18,20 +18,38 @@ export interface Fact {
   copy?: Wording;
   /** The version that her doctor has acknowledged. */
   seen?: Wording;
-  state: 'current' | 'ended' | 'void';
+  /** `gone` is erased or undone. */
+  state: 'current' | 'ended' | 'void' | 'gone';
+  /** `maybe` if it only resembles a withheld line, so that a share may have it or lack it. */
+  withheld?: 'yes' | 'maybe';
   /** The events that were not refused. */
   readonly steps: Step[];
 }
 
+/** Whether two entries have one name, apart from case and spaces. */
+function areOneLine(a: Wording, b: Wording): boolean {
+  const [first, second] = [a, b].map(({ name }) => name.toLowerCase().replaceAll(' ', ''));
+  return a.subject === b.subject && first === second;
+}
+
 export class Model {
-  readonly facts = new Map<string, Fact>();
+  readonly facts: Map<string, Fact>;
+  /** Whether this is what the colleague's share has. */
+  readonly isShare: boolean;
   readonly #patient: Person;
 
   readonly #now: () => number;
 
-  constructor(patient: Person, now: () => number) {
+  constructor(patient: Person, now: () => number, shared?: Map<string, Fact>) {
+    this.facts = shared ?? new Map();
+    this.isShare = shared !== undefined;
     this.#patient = patient;
     this.#now = now;
+  }
+
+  /** The same facts, of which only those that are not withheld count as `current`. */
+  get share(): Model {
+    return new Model(this.#patient, this.#now, this.facts);
   }
 
   /** What the step's route sends now. Undefined if it would change a fact that never arrived. */
@@ -51,7 +69,7 @@ export class Model {
     this.facts.set(step.fact, fact);
     const { first, sent, now } = fact;
     if (event !== 'new' && !now) return undefined;
-    if (event === 'review') return sent.find(({ wording }) => wording === now);
+    if (event === 'review' || isPatientAct(event)) return sent.find(({ wording }) => wording === now);
     const own = sent.filter(({ wording }) => ROUTES[wording.route].source === ROUTES[route].source);
     if (event === 'resend' || event === 'delete') return own.at(-1);
     if (event === 'stale' && step.value === undefined) return own[0];
@@ -96,18 +114,61 @@ export class Model {
     const event = step.event === 'new' ? wording.event : step.event;
     if (event === 'stop') fact.state = 'ended';
     if (event === 'withdraw' || event === 'delete') fact.state = 'void';
+    // A version that somebody has made of an imported entry is no part of the import.
+    const isChanged = fact.steps.some((one) => ['correct', 'stop'].includes(one.event));
+    if (event === 'erase' || (event === 'undo' && !isChanged)) fact.state = 'gone';
+    if (event === 'withhold') fact.withheld = 'yes';
+    if (isListed(fact.topic) && (event === 'withhold' || step.event === 'new'))
+      this.#withholdLine(fact.topic);
+  }
+
+  /** An entry is withheld with its line, for as long as the chart has a withheld entry of that line. */
+  #withholdLine(topic: Topic): void {
+    const line = [...this.facts.values()].filter((fact) => fact.topic === topic && fact.now);
+    const withheld = line.filter((fact) => fact.withheld === 'yes');
+    for (const fact of withheld.length === 0 ? [] : line) {
+      const isOnLine = withheld.some((one) => one.state !== 'gone' && areOneLine(one.now!, fact.now!));
+      if (fact.withheld !== 'yes') fact.withheld = isOnLine ? 'yes' : 'maybe';
+    }
   }
 
   /** Her own facts that have arrived and still hold. */
   get current(): (Fact & { now: Wording })[] {
     return [...this.facts.values()].filter(
-      (fact): fact is Fact & { now: Wording } => fact.now?.subject === 'her' && fact.state === 'current',
+      (fact): fact is Fact & { now: Wording } =>
+        fact.now?.subject === 'her' && fact.state === 'current' && !(this.isShare && fact.withheld),
     );
   }
 
-  /** How many current facts of its topic are later. */
+  /** How many current facts replace it. Only a number replaces a fact of the last three days. */
   countLater({ topic, now }: Fact): number {
-    return this.current.filter((other) => other.topic === topic && other.now.timeMs > now!.timeMs).length;
+    const test = topic.failureOf ?? topic;
+    return this.current.filter(
+      (other) =>
+        (other.topic.units ? other.topic === test : other.topic === topic) &&
+        other.now.timeMs > now!.timeMs + (other.topic.units ? 0 : 3 * DAY_MS),
+    ).length;
+  }
+
+  /** Whether a sample of its test has failed days later. A place may then show either. */
+  isBeforeFailure({ topic, now }: Fact): boolean {
+    return this.current.some(
+      (other) => other.topic.failureOf === topic && other.now.timeMs > now!.timeMs + 2 * DAY_MS,
+    );
+  }
+
+  /** Whether it is a result of the last week that is, or stands beside, an answer in words to the same test. */
+  hasAnswerBeside(fact: Fact): boolean {
+    const testOf = ({ topic }: Fact): Topic => topic.failureOf ?? topic;
+    const near = this.current.filter(
+      (other) => testOf(other) === testOf(fact) && this.#now() - other.now.timeMs < 7 * DAY_MS,
+    );
+    return (
+      fact.topic.kind === 'result' &&
+      near.length > 1 &&
+      near.includes(fact as never) &&
+      near.some(({ topic }) => !topic.units)
+    );
   }
 
   isLatest(fact: Fact): boolean {
@@ -124,7 +185,9 @@ export class Model {
       !isPreliminary &&
       valueText === undefined;
     const series = this.current.filter((other) => other.topic === topic);
-    return series.length > 1 && series.every(({ now, copy }) => isPlain(now) && !copy);
+    return (
+      topic.units !== undefined && series.length > 1 && series.every(({ now, copy }) => isPlain(now) && !copy)
+    );
   }
 
   /** A message of hers waits until a doctor writes to her afterwards. A message that is copied in answers nothing. */

@@ -3,7 +3,7 @@
 export interface Person {
   given: string;
   family: string;
-  /** A day, or only a year. */
+  /** A day, only a year, or nothing. */
   birthDate: string;
   sex: 'female' | 'male';
   /** The hospital's number. */
@@ -35,6 +35,12 @@ export const OTHERS = {
     number: '700124',
   }),
   twin: (her: Person): Person => ({ ...her, given: 'Ruth', number: '700125' }),
+  baby: (her: Person): Person => ({
+    ...her,
+    given: `Baby Girl ${her.given}`,
+    birthDate: '',
+    number: '700128',
+  }),
   namesake: (her: Person): Person => ({ ...her, birthDate: '1991-09-28', number: '700126' }),
   stranger: (): Person => ({
     given: 'Kwame',

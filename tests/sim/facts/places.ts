@@ -29,6 +29,10 @@ export interface Place {
   readonly forbids?: Place['owes'];
   /** Set if it must also have what has ended. */
   readonly keepsEnded?: true;
+  /** Set if it may have what the patient has erased. */
+  readonly keepsErased?: true;
+  /** Set if it has what she withholds, although the colleague reads it. */
+  readonly isOutsideShare?: true;
   /** Set if a version that arrived by one route must be there only once. */
   readonly isOnce?: true;
   /** Set if it needs only the SDK, so that an installed release can show it. */
@@ -296,7 +300,14 @@ const isSeen: Place['owes'] = ({ now, seen }) => now === seen;
 const isUrgent: Place['owes'] = (fact, model) =>
   fact.now.meaning.isUrgent && needsAttention(fact, model) && isCheckable(fact.now);
 const isSuperseded: Place['owes'] = (fact, model) => model.isSeries(fact) && !model.isLatest(fact);
-const isLatest: Place['owes'] = (fact, model) => isMeasured(fact.topic) && model.isLatest(fact);
+const isLatest: Place['owes'] = (fact, model) =>
+  isMeasured(fact.topic) && model.isLatest(fact) && !model.isBeforeFailure(fact);
+/** Programs and summaries find a result as a resource of its own, by its category. */
+const isLatestInCategory: Place['owes'] = (fact, model) =>
+  isLatest(fact, model) &&
+  isOwnResource(fact, model) &&
+  !fact.first.spellings.some((name) => name.startsWith('category:'));
+const isByTeam = ({ author }: Wording): boolean => author === 'doctor' || author === 'nurse';
 const isKey = ({ topic }: Fact): boolean => isListed(topic);
 const isAllergy = ({ topic }: Fact): boolean => topic.kind === 'allergy';
 const isInChart = ({ topic, first }: Fact): boolean =>
@@ -318,7 +329,7 @@ const searchByMark = (side: 'high' | 'low'): Place => ({
 
 const exportedSummary = (rowsOf: (resources: Json[]) => Row[]): Place => ({
   readers: ['patient'],
-  owes: isKey,
+  owes: (fact, model) => isKey(fact) || (isLatestInCategory(fact, model) && model.hasAnswerBeside(fact)),
   isInSdk: true,
   read: async ({ chart }) => rowsOf(bundled(parsed((await (await chart.export()).summary()).bytes))),
 });
@@ -583,6 +594,7 @@ export const PLACES = {
   emergency: {
     readers: ['colleague'],
     owes: isKey,
+    isOutsideShare: true,
     async read({ call }, scene) {
       await scene.once(allowEmergencies);
       const { summary } = await call('doctor.openEmergencyAsDoctor', {
@@ -667,10 +679,7 @@ export const PLACES = {
   },
   'fhir-latest': {
     readers: ['doctor'],
-    owes: (fact, model) =>
-      isLatest(fact, model) &&
-      isOwnResource(fact) &&
-      !fact.first.spellings.some((name) => name.startsWith('category:')),
+    owes: isLatestInCategory,
     // `$lastn` has the newest value of each code.
     forbids: (fact, model) =>
       isSuperseded(fact, model) &&
@@ -688,8 +697,15 @@ export const PLACES = {
   },
   archive: {
     readers: ['doctor'],
-    owes: ({ now }) => ['doctor', 'nurse'].includes(now.author) && now.route !== 'gateway',
+    // It has what the team wrote, and so not a Medication by somebody else, even if a doctor's version refers to it.
+    owes: ({ now, sent, topic }) => {
+      const hasOwnDrug =
+        topic.kind !== 'medicine' ||
+        !(sent[0]!.draft as Json).main?.medicationReference?.reference.startsWith('Medication/');
+      return isByTeam(now) && now.route !== 'gateway' && (hasOwnDrug || isByTeam(sent[0]!.wording));
+    },
     isBrief: true,
+    keepsErased: true,
     async read({ client }, { world, folder }) {
       const [archive, path] = [await world.team('practice'), join(folder, 'archive')];
       using opened = new ArchiveFolder(path, toHex(archive));

@@ -52,8 +52,8 @@ export async function play(
   const findings: Finding[] = [];
   const excused = new Map<string, number>();
   const excuse = (name: string) => excused.set(name, (excused.get(name) ?? 0) + 1);
-  function note(finding: Finding): void {
-    const name = exceptionFor(finding, model);
+  function note(finding: Finding, truth = model): void {
+    const name = exceptionFor(finding, truth);
     if (name) excuse(name);
     else findings.push(finding);
   }
@@ -64,10 +64,11 @@ export async function play(
       for (const reader of readers ?? place.readers) {
         if ((only && (only.place !== name || only.reader !== reader)) || (release && !place.isInSdk))
           continue;
+        const truth = reader === 'colleague' && !place.isOutsideShare ? model.share : model;
         try {
-          const rows = await place.read(scene.session(reader), scene, model);
+          const rows = await place.read(scene.session(reader), scene, truth);
           onRows?.(name, reader, rows);
-          for (const verdict of judge(place, rows, model)) note({ ...verdict, place: name, reader });
+          for (const verdict of judge(place, rows, truth)) note({ ...verdict, place: name, reader }, truth);
         } catch (error) {
           const [fact] = model.facts.values();
           note({
@@ -116,7 +117,13 @@ export async function play(
       const isChange = step.event !== 'new' && ROUTES[step.route].source === 'chart' && isListed(fact.topic);
       if (isChange && story.patient === 'helen') await look(['emergency']);
     } else if (delivery.startsWith('crashed')) note({ ...common, fault: 'crash' });
-    else if (isOutsider(wording.subject) || step.event === 'resend' || step.event === 'stale') continue;
+    else if (
+      delivery === 'requested' ||
+      isOutsider(wording.subject) ||
+      step.event === 'resend' ||
+      step.event === 'stale'
+    )
+      continue;
     else if (delivery === 'parked') note({ ...common, fault: 'lost' });
     else if (wording.doubts.size === 0) note({ ...common, fault: 'refused' });
     else excuse('refusal');

@@ -115,7 +115,29 @@ const STORIES = {
   ],
 };
 
+const MOVES = [
+  // A second specimen, or a failed sample, replaced the result before it.
+  'new swab #2 5h by hl7 flag:usual; new swab.2 #1 5h by hl7',
+  'new potassium 6.4 9h by fhir-create; new potassium-failed #1 9h by fhir-create',
+  // A report whose finding came in a call of its own was on no list.
+  'new histology #1 20d by pull pieces:main-last',
+  // A further part of a report, or its signature, removed the first part.
+  'new ct #1 5h by hl7 part:other-specimen-last; new echo #1 5h by hl7 status:preliminary part:signature',
+  // A withheld medicine was shared again under another spacing, or after its first prescription was erased.
+  'new sertraline #1 by sdk author:patient; withhold sertraline by sdk; new sertraline.2 #2 by fhir-update name:2',
+  'erase sertraline by sdk; new sertraline.3 #3 by fhir-update',
+  // Undoing an import erased the name of a medicine whose dose a doctor had changed.
+  'new warfarin #1 20h by fhir-file author:patient drug:referenced; correct warfarin #2 by sdk; undo warfarin by sdk',
+  // Her baby's prescription was taken for hers.
+  'new ramipril #1 2h of baby by fhir-file',
+];
+
 it.each(Object.entries(STORIES))("every place shows %s's facts as they are", async (patient, stories) => {
   const { findings } = await play(parseStory([patient, ...stories].join('; ')));
+  expect(findings.map(describeFinding)).toEqual([]);
+});
+
+it('keeps near twins, facts in pieces and what the patient has done to them', async () => {
+  const { findings } = await play(parseStory(['marijke', ...MOVES].join('; ')));
   expect(findings.map(describeFinding)).toEqual([]);
 });

@@ -9,8 +9,8 @@ import type { ImportAnswers } from '#client/clinical';
 import type { ImportReport } from '#client/sdk';
 import { importFilesAs } from '../../../cli/commands/import/command.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
-import { changeByForm, changeBySdk, enterByForm } from './chart-routes.ts';
-import type { Event, RouteName } from './entrances.ts';
+import { actAsPatient, changeByForm, changeBySdk, enterByForm, importers } from './chart-routes.ts';
+import { isPatientAct, ROUTES, type Event, type RouteName } from './entrances.ts';
 import type { Scene } from './scene.ts';
 import { bulkSource, fhirServer, hl7Feed, homeGateway, type Delivery } from './servers.ts';
 import type { DraftOf } from './spell.ts';
@@ -18,6 +18,7 @@ import { NUMBER_SYSTEM, SITE_ZONE, type Wording } from './wording.ts';
 import { cdaText } from './writers/cda.ts';
 import { appleHealthText } from './writers/device.ts';
 import {
+  fhirPieces,
   idOf,
   jsonText,
   patientResource,
@@ -26,7 +27,7 @@ import {
   type FhirDraft,
   type Json,
 } from './writers/fhir.ts';
-import { hl7Bytes } from './writers/hl7.ts';
+import { hl7Bytes, hl7Pieces, type Hl7Draft } from './writers/hl7.ts';
 import { tableBytes } from './writers/table.ts';
 
 export interface Sending<Draft> {
@@ -157,7 +158,9 @@ async function importFile(
   answers: ImportAnswers = {},
 ): Promise<Delivery> {
   const file = new File([content as BlobPart], name);
-  return deliveryOf(await scene.session(wording.author).chart.import(file, { zone: SITE_ZONE, ...answers }));
+  const chart = scene.session(wording.author).client.chart({ patient: scene.world.patient });
+  scene.once(importers).set(wording.serial, chart);
+  return deliveryOf(await chart.import(file, { zone: SITE_ZONE, ...answers }));
 }
 
 /** Runs `phr import` without a terminal, as the manual's nightly script does. */
@@ -272,6 +275,9 @@ const SENDERS: { [Route in RouteName]: (sending: Sending<DraftOf<Route>>) => Pro
     const resource = JSON.parse(jsonText(about(draft, { reference: `Patient/${scene.patient}` })[0]));
     if (event !== 'new' && event !== 'copy') await changeBySdk(sending, resource);
     else if (wording.topic.kind === 'message') await client.messages.send(chart, { text: wording.value });
+    // Pieces refer to each other by ids, which must differ from those of a copy by another route.
+    else if (draft.isPiece)
+      await chart.create(JSON.parse(JSON.stringify(resource).replaceAll('5f0c1d2e-', '6f0c1d2e-')));
     else await chart.create({ ...resource, id: randomUUID() });
     return 'stored';
   },
@@ -282,10 +288,23 @@ const SENDERS: { [Route in RouteName]: (sending: Sending<DraftOf<Route>>) => Pro
   },
 };
 
+/** What is sent in each call. A change in the chart is one call, however the fact arrived. */
+function piecesOf(route: RouteName, { event, draft }: Sending<unknown>): unknown[] {
+  const { format, source } = ROUTES[route];
+  if (source === 'chart' && event !== 'new' && event !== 'copy') return [draft];
+  if (format === 'fhir') return fhirPieces(draft as FhirDraft);
+  return format === 'hl7' ? hl7Pieces(draft as Hl7Draft) : [draft];
+}
+
 /** Any error but a refusal is a crash, and is thrown. */
 export async function send(route: RouteName, sending: Sending<unknown>): Promise<Delivery> {
   try {
-    return await SENDERS[route](sending as Sending<never>);
+    if (isPatientAct(sending.event)) return await actAsPatient(sending);
+    for (const draft of piecesOf(route, sending)) {
+      const delivery = await SENDERS[route]({ ...sending, draft } as Sending<never>);
+      if (delivery !== 'stored') return delivery;
+    }
+    return 'stored';
   } catch (error) {
     if (!/^(Client|Records|Usage)Error$/.test((error as Error).name)) throw error;
     return `refused: ${(error as Error).message}`;

@@ -19,8 +19,8 @@ import { LOCAL_CODES, type Scene } from './scene.ts';
 import { NUMBER_SYSTEM, SITE_ZONE } from './wording.ts';
 import { jsonText, type Json } from './writers/fhir.ts';
 
-/** `parked` means that a route has put the fact aside, and tells nobody. */
-export type Delivery = 'stored' | 'parked' | `refused: ${string}`;
+/** `parked` means that a route has put the fact aside, and tells nobody. A `requested` erasure waits. */
+export type Delivery = 'stored' | 'parked' | 'requested' | `refused: ${string}`;
 
 const ignore = (): void => undefined;
 
@@ -107,6 +107,7 @@ export async function bulkSource(scene: Scene, base: string) {
         output: listed.filter(({ type }) => type !== 'Bundle'),
         deleted: listed.filter(({ type }) => type === 'Bundle'),
       });
+    if (name !== '$export') return new Response(null, { status: 404 });
     const since = searchParams.get('_since');
     const changed = [...entries].filter(
       ([, { changedMs }]) => since === null || changedMs > Date.parse(since),

@@ -4,9 +4,10 @@
  *     helen; new potassium 5.7 3h by hl7 number:comma flag:none; correct potassium 4.4 by hl7
  *
  * A new fact has a value, an age in hours or days, and spellings, which its later versions keep. A text is named by
- * its position among the topic's values, as in `#1`. A second fact of one topic is `potassium.2`.
+ * its position among the topic's values, as in `#1`. A second fact of one topic is `potassium.2`, and a
+ * sample that could not be measured is `potassium-failed`.
  */
-import { EVENTS, ROUTE_NAMES, ROUTES, type Event, type RouteName } from './entrances.ts';
+import { EVENTS, isPatientAct, ROUTE_NAMES, ROUTES, type Event, type RouteName } from './entrances.ts';
 import { isOutsider, PATIENTS, SUBJECTS, type PatientName, type Subject } from './people.ts';
 import { isListed, TOPICS, type Topic } from './topics.ts';
 
@@ -101,6 +102,7 @@ function canBegin({ fact, route, value, hours, subject }: Step): boolean {
   const { format, source, namesPatient } = ROUTES[route];
   if (value === undefined) return false;
   if (isOutsider(subject) && !namesPatient) return false;
+  if (subject === 'baby' && format !== 'fhir' && format !== 'hl7') return false;
   if (subject === 'fetus' && (id !== 'pulse' || format !== 'fhir')) return false;
   if (subject === 'mother' && (kind !== 'condition' || !['fhir', 'form'].includes(format))) return false;
   if (format === 'table' && !units) return false;
@@ -110,9 +112,22 @@ function canBegin({ fact, route, value, hours, subject }: Step): boolean {
   return kind !== 'note' || route !== 'form' || hours === 0;
 }
 
-/** A fact that is already over when it arrives can only be repeated. */
-export const mayFollow = ({ event }: Step, spellings: readonly string[]): boolean =>
-  event === 'resend' || !spellings.some((name) => name.startsWith('state:'));
+/** A fact that is already over when it arrives can only be repeated. An order in parts is not changed as a whole. */
+export function mayFollow({ event }: Step, spellings: readonly string[]): boolean {
+  const has = (slot: string): boolean => spellings.some((name) => name.startsWith(slot));
+  if (event === 'resend') return true;
+  if (event === 'undo') return has('author:patient') && !has('state:') && !has('part:') && !has('pieces:');
+  return !has('state:') && (!has('part:') || event === 'withhold');
+}
+
+/** The patient acts on an entry that she sees in her chart. She can undo an import that no later one has touched. */
+function mayBeActedOn({ event, fact, route }: Step, [first, ...later]: readonly Step[]): boolean {
+  if (route !== 'sdk' || first?.subject !== 'her' || topicOf(fact).kind === 'message') return false;
+  if (later.some((step) => ['withdraw', 'delete', 'copy', event].includes(step.event))) return false;
+  if (event === 'undo')
+    return /file|table/.test(first.route) && later.every((step) => ROUTES[step.route].source === 'chart');
+  return !['cda-file', 'gateway'].includes(first.route) && later.every((step) => step.event !== 'stop');
+}
 
 function mayBeReviewed({ fact, route }: Step, [first, ...later]: readonly Step[]): boolean {
   const { kind } = topicOf(fact);
@@ -121,15 +136,20 @@ function mayBeReviewed({ fact, route }: Step, [first, ...later]: readonly Step[]
     ['result', 'vital', 'report'].includes(kind) &&
     first?.subject === 'her' &&
     !['cda-file', 'gateway'].includes(first.route) &&
-    later.every(({ event }) => event === 'correct' || event === 'resend')
+    later.every(({ event }) => ['correct', 'resend', 'withhold'].includes(event))
   );
 }
 
 /** @param earlier the earlier steps of the same fact */
 export function isPossible(step: Step, earlier: readonly Step[]): boolean {
   if (earlier[0] && !mayFollow(step, earlier[0].spellings)) return false;
+  // Only its sender can still repeat what is gone.
+  if (earlier.some(({ event }) => event === 'undo' || (event === 'erase' && step.event !== 'resend')))
+    return false;
+  if (isPatientAct(step.event)) return mayBeActedOn(step, earlier);
   if (step.event === 'review') return mayBeReviewed(step, earlier);
-  const sent = earlier.filter(({ event }) => event !== 'review');
+  if (step.event === 'copy' && earlier.some(({ event }) => isPatientAct(event))) return false;
+  const sent = earlier.filter(({ event }) => event !== 'review' && !isPatientAct(event));
   return mayBeSent(step, step.event === 'copy' ? earlier : sent);
 }
 

@@ -43,6 +43,8 @@ export interface Topic {
   readonly section?: string;
   /** Set for a message that the patient writes. */
   readonly isHers?: true;
+  /** Set for a sample that could not be measured: the test whose name and code it has. */
+  readonly failureOf?: Topic;
 }
 
 const unit = (ucum: string, printed: string, decimals: number, factor = 1, more = {}): Unit => ({
@@ -92,7 +94,7 @@ const URINE = { name: 'Urine', hl7: 'UR', snomed: '122575003' };
 const SPINAL_FLUID = { name: 'Cerebrospinal fluid', hl7: 'CSF', snomed: '258450006' };
 
 // prettier-ignore
-export const TOPICS: readonly Topic[] = [
+const STATED: readonly Topic[] = [
   result('potassium', '2823-3', 'Potassium|POTASSIUM|Potassium [Moles/volume] in Serum or Plasma|Potassium, Serum', /potassium/i, '2.3|2.8|3.1|3.5|4|4.4|5|5.3|5.7|6|6.4|7', { normal: [3.5, 5], urgent: [2.8, 6], units: [unit('mmol/L', MMOL, 1), unit('meq/L', 'mEq/L|meq/L|MEQ/L', 1)] }),
   result('sodium', '2951-2', 'Sodium|SODIUM|Sodium [Moles/volume] in Serum or Plasma|Serum sodium', /sodium/i, '118|125|130|138|141|145|150|155|161', { normal: [135, 145], urgent: [125, 155], units: [unit('mmol/L', MMOL, 0), unit('meq/L', 'mEq/L|meq/L', 0)] }),
   result('calcium', '2000-8', 'Calcium|CALCIUM|Calcium, total', /calcium/i, '1.55|2|2.3|2.45|2.8|3.4', { normal: [2.15, 2.6], urgent: [1.8, 3], units: [unit('mmol/L', MMOL, 2), unit('mg/dL', MG_DL, 1, 4.008, { loinc: '17861-6' })] }),
@@ -116,6 +118,7 @@ export const TOPICS: readonly Topic[] = [
   // The first of an answer's values is the normal one.
   result('hepatitis', '5196-1', 'Hepatitis B surface antigen|HBsAg', /hepatitis b|hbsag/i, 'Negative|Positive|Equivocal', { hasNoLimits: true }),
   result('covid', '94500-6', 'SARS-CoV-2 RNA|SARS-CoV-2 (COVID-19) PCR', /sars-cov/i, 'Undetected|Detected|Inconclusive', { hasNoLimits: true }),
+  result('swab', '6462-6', 'Wound bacteria|Bacteria identified in Wound', /wound bacteria|identified in wound/i, 'No growth|Klebsiella pneumoniae|Streptococcus pyogenes', { hasNoLimits: true }),
 
   vital('pulse', '8867-4', 'Heart rate|Pulse', /heart rate|pulse(?! ox)/i, '34|40|66|72|84|118|131|152', { normal: [60, 100], urgent: [40, 131], units: [unit('/min', '/min|bpm|beats/min', 0)] }),
   vital('pressure', '85354-9', 'Blood pressure|BP', /pressure|\bbp\b|systolic/i, '78/48|112/72|118/76|162/98|168/124|205/125', { normal: [100, 120], urgent: [90, 180], units: [unit('mm[Hg]', 'mmHg|mm Hg', 0)] }),
@@ -153,12 +156,29 @@ export const TOPICS: readonly Topic[] = [
   medicine('metformin', '6809', 'Metformin|metFORMIN hydrochloride', /metformin/i, '500 mg twice daily|1000 mg twice daily'),
   medicine('levothyroxine', '10582', 'Levothyroxine|LEVOTHYROXINE', /levothyroxine/i, '75 micrograms every morning|100 micrograms every morning'),
   medicine('methotrexate', '6851', 'Methotrexate', /methotrexate/i, '15 mg once a week|10 mg once a week'),
+  medicine('sertraline', '312941', 'Sertraline 50 mg tablet|Sertraline 50mg tablet', /sertraline/i, '25 mg every morning|100 mg every morning|150 mg every morning'),
+  medicine('olanzapine', '314154', 'Olanzapine 10 mg tablet|OLANZAPINE 10MG TABLET', /olanzapine/i, '5 mg every evening|15 mg every evening|20 mg every evening'),
+  medicine('naltrexone', '1483744', 'Naltrexone 50 mg tablet|Naltrexone 50mg tablet', /naltrexone/i, '12.5 mg once daily|25 mg once daily|100 mg once daily'),
   medicine('ramipril', '35296', 'Ramipril|Ramipril capsules', /ramipril/i, '2.5 mg once daily|10 mg once daily'),
 
   condition('asthma', '195967001', 'Asthma|Asthma (disorder)', /asthma/i, 'present'),
   condition('fibrillation', '49436004', 'Atrial fibrillation|ATRIAL FIBRILLATION', /fibrillation/i, 'present'),
   condition('epilepsy', '84757009', 'Epilepsy|Epilepsy (disorder)', /epilepsy/i, 'present'),
   condition('diabetes', '44054006', 'Type 2 diabetes mellitus|Diabetes mellitus type 2', /diabetes/i, 'present'),
+];
+
+const failure = (test: Topic): Topic =>
+  result(`${test.id}-failed`, test.code, test.names.join('|'), test.pattern, 'Haemolysed|Clotted|QNS', {
+    hasNoLimits: true,
+    failureOf: test,
+  });
+
+export const TOPICS: readonly Topic[] = [
+  ...STATED,
+  // A glucose may also be a meter's reading, and a meter reports no failures.
+  ...STATED.filter(({ kind, units, pattern }) => kind === 'result' && units && !pattern.test('glucose'))
+    .filter(({ specimen }) => !specimen)
+    .map(failure),
 ];
 
 export const isMeasured = ({ kind }: Topic): boolean => kind === 'result' || kind === 'vital';
@@ -171,9 +191,9 @@ export interface Meaning {
   readonly isUrgent: boolean;
 }
 
-export function meaningOf({ kind, values, normal, urgent }: Topic, value: string): Meaning {
+export function meaningOf({ kind, values, normal, urgent, failureOf }: Topic, value: string): Meaning {
   if (!normal) {
-    const isFinding = kind === 'report' || (kind === 'result' && value !== values[0]);
+    const isFinding = kind === 'report' || (kind === 'result' && !failureOf && value !== values[0]);
     return { side: isFinding ? 'abnormal' : 'normal', isUrgent: false };
   }
   const [number = 0, diastolic = 0] = value.split('/').map(Number);

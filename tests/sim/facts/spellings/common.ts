@@ -330,7 +330,12 @@ export const COMMON: Spellings = {
     apply: ({ person }) => (person.family = 'Whitfield'),
   },
   'number-of:another-system': {
-    when: (wording) => namesHer(wording) && wording.format !== 'table' && wording.subject === 'her',
+    // With another family name too, a year of birth would leave nothing to know her by.
+    when: (wording) =>
+      namesHer(wording) &&
+      wording.format !== 'table' &&
+      wording.subject === 'her' &&
+      (wording.person.birthDate.length > 4 || wording.person.family !== 'Whitfield'),
     doubt: 'person',
     apply: ({ person }) => (person.number = '880456'),
   },

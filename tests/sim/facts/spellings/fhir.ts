@@ -40,6 +40,21 @@ const panel = ({ main }: FhirDraft, wording: Wording): Json => ({
   result: [{ reference: `Observation/${main.id}` }],
 });
 
+/** A message and a creation hold all that they refer to, and a pull reports a prescription that comes before its drug. */
+function mayComeInPieces({ route, topic, version }: Wording, order: FhirDraft['order']): boolean {
+  if (route === 'sdk') return version === 1;
+  if (topic.kind === 'medicine' && order === 'main-first' && route.endsWith('pull')) return false;
+  return route !== 'fhir-create' && route !== 'fhir-message';
+}
+
+/** Gives a fact the second resource with which it often comes. */
+function addCompanion(draft: FhirDraft, wording: Wording): void {
+  const { main } = draft;
+  if (main.resourceType === 'Observation') FHIR['panel:report']!.apply(draft, wording);
+  else if (main.conclusion) FHIR['text:impression']!.apply(draft, wording);
+  else if (main.medicationCodeableConcept) FHIR['drug:referenced']!.apply(draft, wording);
+}
+
 /** The elements whose name or shape differs in an earlier version of FHIR. */
 function inEarlierVersion(draft: FhirDraft, version: 'dstu2' | 'stu3'): void {
   const { resourceType: type, clinicalStatus, verificationStatus, ...main } = draft.main;
@@ -489,6 +504,19 @@ export const FHIR: Spellings<FhirDraft> = {
     kinds: ['result', 'vital', 'report'],
     apply: ({ main }) => (main.performer = [{ display: 'East Hospital' }]),
   },
+  ...variants('pieces', { 'main-first': 'main-first', 'main-last': 'main-last' } as const, (order) => ({
+    kinds: ['result', 'report', 'medicine'] as const,
+    when: (wording: Wording) => mayComeInPieces(wording, order),
+    apply: (draft: FhirDraft, wording) => {
+      if (draft.others.length === 0) addCompanion(draft, wording);
+      if (draft.others.length === 0) return;
+      // Only the report says when it was issued, and it is not there when its result is judged.
+      for (const one of [draft.main, ...draft.others])
+        if (one.resourceType === 'Observation') delete one.issued;
+      if (wording.topic.kind === 'result') wording.issuedMs = undefined;
+      draft.order = order;
+    },
+  })),
   'identifier:own': {
     apply: ({ main }, { serial }) =>
       (main.identifier = [{ system: 'https://east.example/entries', value: `E${serial}` }]),

@@ -482,6 +482,52 @@ export const HL7: Spellings<Hl7Draft> = {
         },
       ),
   },
+  // A laboratory that sends only what is new
+  ...variants('part', { 'other-test-first': true, 'other-test-last': false }, (isFirst) => ({
+    kinds: ['result'] as const,
+    apply: (draft: Hl7Draft) => {
+      const urea = {
+        name: 'OBX',
+        1: '1',
+        2: 'NM',
+        3: '22664-7^Urea^LN',
+        5: '5.15',
+        6: 'mmol/L',
+        7: '2.5-7.8',
+        11: 'F',
+      };
+      draft.further = { segments: [urea], isFirst };
+    },
+  })),
+  ...variants('part', { 'other-specimen-first': true, 'other-specimen-last': false }, (isFirst) => ({
+    kinds: ['report'] as const,
+    apply: (draft: Hl7Draft) => {
+      const own = all(draft, 'OBX').filter(({ 3: code }) => code === all(draft, 'OBX').at(-1)![3]);
+      for (const segment of own) segment[4] = isFirst ? 'B' : 'A';
+      const other = {
+        ...own[0]!,
+        2: 'TX',
+        4: isFirst ? 'A' : 'B',
+        5: 'The other side is unremarkable',
+        8: undefined,
+      };
+      draft.further = { segments: [other], isFirst };
+    },
+  })),
+  'part:signature': {
+    kinds: ['report'],
+    apply: (draft) => {
+      const signature = {
+        name: 'OBX',
+        1: '1',
+        2: 'TX',
+        3: 'SIG^Signature^L',
+        5: 'Signed by Dr Okafor',
+        11: 'F',
+      };
+      draft.further = { segments: [signature], isFirst: false };
+    },
+  },
   'identifiers:several': {
     apply: (draft) => (first(draft, 'PID')[3] = `V5512^^^EAST^VN~${first(draft, 'PID')[3]}`),
   },

@@ -19,6 +19,10 @@ export interface FhirDraft {
   main: Json;
   /** The resources that come with it. Each has an `id`, to which the others refer as `Type/id`. */
   others: Json[];
+  /** Set if each resource is sent in a call of its own. */
+  order?: 'main-first' | 'main-last';
+  /** Set if it is one of those calls. */
+  isPiece?: true;
   /** How a file holds them. */
   file: 'collection' | 'searchset' | 'transaction' | 'ndjson' | 'xml' | 'zip';
 }
@@ -191,12 +195,19 @@ export function writeFhir(wording: Wording): FhirDraft {
   return { main: { resourceType, id: idOf(wording), ...elements }, others: [], file: 'collection' };
 }
 
+export function fhirPieces(draft: FhirDraft): FhirDraft[] {
+  const { main, others, order, file } = draft;
+  if (!order) return [draft];
+  const resources = order === 'main-first' ? [main, ...others] : [...others, main];
+  return resources.map((one) => ({ main: one, others: [], file, isPiece: true }));
+}
+
 export const patientResource = ({ given, family, birthDate, sex, number }: Person): Json => ({
   resourceType: 'Patient',
   identifier: [{ system: NUMBER_SYSTEM, value: number }],
   name: [{ family, given: given.split(' ') }],
   gender: sex,
-  birthDate,
+  birthDate: birthDate || undefined,
 });
 
 /** FHIR's XML form of a resource whose narrative, if any, is left out. */

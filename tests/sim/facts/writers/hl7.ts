@@ -6,6 +6,8 @@ export type Segment = { name: string } & Record<number, string | undefined>;
 
 export interface Hl7Draft {
   segments: Segment[];
+  /** The results of a further message about the same order. */
+  further?: { segments: Segment[]; isFirst: boolean };
   separator: string;
   encoding: 'utf8' | 'latin1';
 }
@@ -150,6 +152,15 @@ export function writeHl7(wording: Wording): Hl7Draft {
         : order(wording, clock)),
   ];
   return { segments, separator: '\r', encoding: 'utf8' };
+}
+
+export function hl7Pieces(draft: Hl7Draft): Hl7Draft[] {
+  if (!draft.further) return [draft];
+  const { segments, further } = draft;
+  const head = structuredClone(segments.slice(0, segments.findLastIndex(({ name }) => name === 'OBR') + 1));
+  head[0]![10] += '.part';
+  const other = { ...draft, segments: [...head, ...further.segments] };
+  return further.isFirst ? [other, draft] : [draft, other];
 }
 
 export function hl7Bytes({ segments, separator, encoding }: Hl7Draft): Buffer {
