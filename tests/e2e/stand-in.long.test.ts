@@ -389,7 +389,9 @@ describe('when her node is back', { timeout: STEP }, () => {
             Object.values(line).includes('second-factor-waived') && line['staff'] === toHex(guest.keys.id),
         )
         .map((line) => [line['ip'], line['standIn']].join(' ').trim());
-    await expect.poll(waivers, WAIT).toEqual([WARD, WARD, `${HOSPITAL} east`, `${HOSPITAL} east`]);
+    await expect
+      .poll(waivers, WAIT)
+      .toEqual([WARD, WARD, ...Array.from({ length: 3 }, () => `${HOSPITAL} east`)]);
   });
 });
 

@@ -1,6 +1,8 @@
 import { Link, Literal, Notice } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
 import type { PersonDetail } from '../../worker/administrator/people.ts';
+import { CallResult } from '../common/call-result.tsx';
 import { PersonLink } from './actor-name.tsx';
 
 /** The patients and teams that lose a doctor or a member of staff who is suspended. */
@@ -42,7 +44,30 @@ export function Dependants({ detail: { role, care, olderCare, teams } }: { detai
           </ul>
         </Notice>
       )}
-      {role === 'doctor' ? <p>{t('administrator.dependants.unlisted')}</p> : null}
     </>
+  );
+}
+
+/** The patients whom this person covers, treats through a share, or acts for as a guardian. */
+export function OtherDependants({ id }: { id: string }) {
+  return (
+    <CallResult state={useCall('administrator.listOtherDependants', { id })}>
+      {({ patients, older }) => (
+        <>
+          {patients.length === 0 ? null : (
+            <Notice tone="wait" title={t('administrator.dependants.others')}>
+              <ul class="bullets">
+                {patients.map((patient) => (
+                  <li key={patient.id}>
+                    <PersonLink {...patient} />
+                  </li>
+                ))}
+              </ul>
+            </Notice>
+          )}
+          {older === 0 ? null : <p>{t('administrator.dependants.others.older', { number: older })}</p>}
+        </>
+      )}
+    </CallResult>
   );
 }

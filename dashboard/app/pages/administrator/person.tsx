@@ -32,7 +32,7 @@ import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 import { useLimit } from '../common/show-more.tsx';
 import { personNameText } from '../common/name-text.ts';
-import { Dependants } from './dependants.tsx';
+import { Dependants, OtherDependants } from './dependants.tsx';
 
 type Detail = OutputOf<'administrator.getPerson'>;
 type HistoryEntry = Detail['history'][number];
@@ -251,6 +251,9 @@ function SuspensionDialog(props: {
     >
       <p>{t(`administrator.standing.${asked}.text`)}</p>
       {isSuspending ? <Dependants detail={detail} /> : null}
+      {isSuspending && ['doctor', 'patient'].includes(detail.role) ? (
+        <OtherDependants id={detail.id} />
+      ) : null}
       {isSuspending && detail.leavesOneAdministrator ? (
         <Notice tone="halt" {...titleAndText('administrator.standing.suspend.last')} />
       ) : null}

@@ -68,7 +68,11 @@ export function ArchiveField(props: {
         <SelectField
           name="archive"
           label={t('archive.title')}
-          hint={`${t('archive.field.loss')} ${t('archive.field.hint')}`}
+          hint={[
+            t('archive.field.loss'),
+            t('archive.field.hint'),
+            ...(isNew ? [t('archive.field.self')] : []),
+          ].join(' ')}
           value={
             props.value ?? (isNew ? UNANSWERED : (teams.find(({ id }) => id === props.team)?.archive ?? ''))
           }

@@ -6,6 +6,7 @@ import { applyEmergencyAction, emergencyRows } from '../emergencies.ts';
 import * as guardians from './guardians.ts';
 import * as home from './home.ts';
 import * as moves from './moves.ts';
+import { listOtherDependants } from './other-dependants.ts';
 import * as people from './people.ts';
 import { countPeopleTasks } from './people-tasks.ts';
 import * as proposals from './proposals.ts';
@@ -26,6 +27,7 @@ export const administratorCalls = {
   'administrator.listPeople': people.listPeople,
   'administrator.searchPeople': people.searchPeople,
   'administrator.getPerson': people.getPerson,
+  'administrator.listOtherDependants': listOtherDependants,
   'administrator.voteOnAccount': people.voteOnAccount,
   'administrator.correctDetails': people.correctDetails,
   'administrator.listAssignableDoctors': people.listAssignableDoctors,

@@ -2,7 +2,7 @@
 /** Dialogs that cannot be undone name their object, and texts give the facts that they send the reader to. */
 import { expect, it, vi } from 'vitest';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
-import { Dependants } from '../../../../dashboard/app/pages/administrator/dependants.tsx';
+import { Dependants, OtherDependants } from '../../../../dashboard/app/pages/administrator/dependants.tsx';
 import { AlertPanels } from '../../../../dashboard/app/pages/alerts/patient-alerts.tsx';
 import { Page as DevicesPage } from '../../../../dashboard/app/pages/patient/devices.tsx';
 import { EraseRecord } from '../../../../dashboard/app/pages/record/erase-record.tsx';
@@ -105,9 +105,14 @@ it('links the present patients and teams of a doctor, and admits to those that w
   ]);
 });
 
-it('says whom it cannot list, even for a doctor on whom nobody seems to depend', async () => {
-  await show(Dependants, { detail: { role: 'doctor', care: [], olderCare: 0, teams: [] } });
-  expect(textOf()).toMatch(/only covers, or treats through a share, aren’t listed/);
+it('links the patients who lose a covering doctor or a guardian, and admits to those that were not read', async () => {
+  worker.answer('administrator.listOtherDependants', {
+    patients: [{ id: '0a', name: 'Ove', role: 'patient' }],
+    older: 3,
+  });
+  await show(OtherDependants, { id: '0b' });
+  expect(links()).toEqual([['Ove', '/administrator/people/0a']]);
+  expect(textOf()).toContain('weren’t checked: 3');
 });
 
 it('names the doctor whom a patient with an urgent value should phone', async () => {

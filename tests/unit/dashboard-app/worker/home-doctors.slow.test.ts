@@ -222,3 +222,24 @@ it.each([
     expect(asked).toMatchObject([{ kind: 'doctor' }]);
   },
 );
+
+it('an administrator sees whom a suspension would leave without cover, a treating colleague or a guardian', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  const { patient } = world;
+  const [alice, untilMs] = [await world.as('alice'), world.now + DAY_MS];
+  const office = await pagesOf(world, 0);
+  const listed = async (name: string): Promise<number> =>
+    (await office('administrator.listOtherDependants', { id: await hexOf(world, name) })).patients.length;
+  const terms = {
+    delegate: await world.id('erik'),
+    categories: ['allergy', 'medication'],
+    expiresAtMs: untilMs,
+  };
+  await alice.chart({ patient }).share(terms);
+  expect([await listed('gp'), await listed('erik')]).toEqual([0, 0]);
+  await alice.guardians.cover({ patient, doctors: [await world.id('gp')], untilMs });
+  await alice.chart({ patient }).share({ ...terms, mayTreat: true });
+  await world.appoint('dad');
+  expect([await listed('gp'), await listed('erik'), await listed('dad')]).toEqual([1, 1, 1]);
+});
