@@ -3,7 +3,7 @@
  * version. Loaded on demand.
  */
 import { toHex, utf8 } from '#crypto';
-import { ERASE_RECORDS_MAX, readRecord } from '#consensus/ledger';
+import { ERASE_RECORDS_MAX, isCliniciansLatest, readRecord, RULES, rulesAt } from '#consensus/ledger';
 import { chunks } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
@@ -27,6 +27,10 @@ export async function eraseEarlierSummaries(
   chart: ChartRecords,
   options: CallOptions,
 ): Promise<boolean> {
+  const reading = withView(options);
+  // The search needs her whole log. A long chart is spared it in a network that no earlier release can have founded.
+  const isNewNetwork = connection.genesis.version >= RULES.erasuresWait;
+  if (isNewNetwork && (await chart.checkpointState(reading))?.checkpoint) return false;
   const notes = await connection.keptKeyrings?.();
   const sinceMs = Number(new TextDecoder().decode(await notes?.get(CHECKED)));
   const { category, period } = EMERGENCY_COMPARTMENT;
@@ -36,7 +40,6 @@ export async function eraseEarlierSummaries(
     isByPeople: true,
     ...(sinceMs > 0 && { sinceMs }),
   };
-  const reading = withView(options);
   const { hits, complete } = await chart.find({ ...query, keywords: [SUMMARY_KEYWORD] }, reading);
   const { replaced = [], current = [] } = Object.groupBy(hits, (hit) =>
     isReplaced(hit) ? 'replaced' : 'current',
@@ -53,6 +56,10 @@ export async function eraseEarlierSummaries(
   return due.length > 0;
 }
 
+/**
+ * A clinician's summary stays if no clinician has replaced it. It would need a request, which would warn her doctors of an
+ * erasure that she never asked for.
+ */
 const erasableAtOnce = (
   connection: Connection,
   ids: readonly Uint8Array[],
@@ -60,6 +67,12 @@ const erasableAtOnce = (
 ): Promise<Uint8Array[]> =>
   followState(
     connection.state,
-    (get) => ids.filter((id) => readRecord(get, id)?.erasedHeight === null),
+    (get, { height }) => {
+      const hasWait = rulesAt(get, height + 1) >= RULES.erasuresWait;
+      return ids.filter((id) => {
+        const record = readRecord(get, id);
+        return record?.erasedHeight === null && !(hasWait && isCliniciansLatest(get, record));
+      });
+    },
     options,
   );
