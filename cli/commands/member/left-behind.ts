@@ -10,6 +10,8 @@ import {
   readPerson,
   readRecovery,
   readTeam,
+  RULES,
+  rulesAt,
   STATE,
   type Get,
   type Moment,
@@ -79,7 +81,7 @@ export function describeLeftBehind({
     patients > 0 &&
       `${plural(patients, 'patient')} would be left behind. Until they move, nobody can find them by name, even in an emergency.`,
     unableToMove > 0 &&
-      `${unableToMove} of them could not ask to move afterwards, because they are suspended, are being recovered, or have neither an account nor an active guardian with their keys.`,
+      `${unableToMove} of them could not ask to move afterwards, because they have neither an account nor an active guardian with their keys, or because, before rules version 8, they are suspended or being recovered.`,
     inHomeCare > 0 &&
       `${plural(inHomeCare, 'patient')} of other members would lose the home team that has their keys.`,
     closedRecords > 0 &&
@@ -113,9 +115,10 @@ function belongsTo(get: Get, id: Uint8Array, member: Uint8Array): boolean {
   return equalBytes(person.home, member) && (person.status === 'active' || person.status === 'suspended');
 }
 
-/** Without another member's help, a move needs her own request or a guardian's, an active account and no open recovery. */
+/** Without another member's help, a move needs her own request or a guardian's. Before rules version 8, a suspension or a recovery holds it. */
 function canMove(get: Get, id: Uint8Array, block: Moment): boolean {
-  if (readPerson(get, id)?.status !== 'active' || readRecovery(get, id)?.status === 'open') return false;
+  const isHeld = readPerson(get, id)?.status !== 'active' || readRecovery(get, id)?.status === 'open';
+  if (isHeld && rulesAt(get, block.height + 1) < RULES.nobodyStranded) return false;
   if (readCare(get, id).enrolment === null || readMove(get, id) !== undefined) return true;
   // A guardian who is suspended or lacks her keys cannot ask.
   return peopleWith(get, id, 'manage', block).some((one) => !equalBytes(one, id));

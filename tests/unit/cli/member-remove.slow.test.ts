@@ -11,7 +11,7 @@ import { administratorsAt, openRegion } from '../sdk/support/region.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { phr } from './run-phr.ts';
 
-it('counts the patients whom a removal would leave behind, and still proposes it', async () => {
+it('counts the patients whom a removal would leave behind, and proposes it only with --anyway', async () => {
   const { network, gp, practice, join: register } = await openRegion();
   const [[own], [other]] = [0, 1].map((node) => administratorsAt(network, node));
   const count = (node = 0) => countLeftBehind(other, network.nodes[node].id, {});
@@ -56,7 +56,7 @@ it('counts the patients whom a removal would leave behind, and still proposes it
   const { code, out, err } = await phr([...words, '--anyway'], { cwd });
   expect([code, err]).toEqual([
     0,
-    expect.stringMatching(/3 patients would be left behind.* 2 of them.* 1 closed record /),
+    expect.stringMatching(/3 patients would be left behind.* 1 of them.* 1 closed record /),
   ]);
-  expect(JSON.parse(out).leftBehind).toEqual({ patients: 3, unableToMove: 2 });
+  expect(JSON.parse(out).leftBehind).toEqual({ patients: 3, unableToMove: 1 });
 });
