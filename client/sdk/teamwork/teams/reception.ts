@@ -1,7 +1,14 @@
 /** Admission and enrolment by a receptionist, who holds the patient's keys only for as long as those acts take. */
 import { verifyLockedBox, wipe } from '#crypto';
-import { findReceptionist, isBoxFor, lockedReaders, readLockedBoxes, isSameId } from '#consensus/ledger';
-import { ClientError, errorFor, hasReason } from '#node/api';
+import {
+  findReceptionist,
+  isBoxFor,
+  lockedReaders,
+  readLockedBoxes,
+  isSameId,
+  STATE,
+} from '#consensus/ledger';
+import { ClientError, errorFor, hasReason, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { Keyrings } from '../../keys/keyring/keyring.ts';
 import { fetchIfStored } from '../../keys/keyring/stored-block.ts';
@@ -104,4 +111,17 @@ async function sealToTeam(
   }
   const sealing = await sealLockedBoxes(connection, generation, [reader], options);
   await submission.submit('keyring.seal', sealing, options);
+}
+
+/** Records a new patient's answer about alert emails, if the caller may. A resumed enrolment undoes no later choice. */
+export async function recordAnswer(
+  { state, submission }: Connection,
+  patient: Uint8Array,
+  isOn: boolean,
+  options: CallOptions,
+): Promise<void> {
+  if ((await state.entry(STATE.notices, patient, options)) !== undefined) return;
+  await submission.submit('alert.consent', { patient, isOn }, options).catch((error: unknown) => {
+    if (!isLedgerRefusal(error, 'not-permitted', 'role-not-allowed')) throw error;
+  });
 }

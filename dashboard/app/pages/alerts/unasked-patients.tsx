@@ -6,7 +6,7 @@ import { patientNameText } from '../common/name-text.ts';
 
 /** The doctor's monitored patients who have said neither yes nor no to alert emails. */
 export function UnaskedPatientsPanel() {
-  const state = useCall('alerts.listUnasked', undefined);
+  const state = useCall('doctor.listUnasked', undefined);
   if (state.kind === 'failed') return <LoadFailure of={state} />;
   if (state.kind === 'loading' || state.value.total === 0) return null;
   const { patients, total } = state.value;

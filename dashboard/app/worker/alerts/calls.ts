@@ -114,7 +114,6 @@ export const alertCalls = {
   },
   'alerts.mayChooseEmails': lazyCall(emailChoice, (module) => module.mayChoose),
   'alerts.recordApplicantAnswer': lazyCall(emailChoice, (module) => module.recordApplicantAnswer),
-  'alerts.listUnasked': lazyCall(emailChoice, (module) => module.listUnasked),
   'alerts.getLimits': lazyCall(limits, (module) => module.getLimits),
   'alerts.areLimitsMissing': async (context: WorkerContext, chartRef: ChartRef) =>
     (await loadOwnLimits(await requireReadAccess(context, chartRef))) === undefined,

@@ -4,7 +4,6 @@
  */
 import { deriveCardKeys, encodeCard, equalBytes, toHex } from '#crypto';
 import { ClientError, hasReason, type IdentityLimit, type Profile } from '#client/sdk';
-import { recordDeskAnswer } from '../alerts/email-choice.ts';
 import { keysOf } from '../browser-store/drafts.ts';
 import { updateKeptCards } from '../browser-store/kept-cards.ts';
 import { institutionNames, ownPerson, parseHexId } from '../directory.ts';
@@ -102,6 +101,7 @@ export async function enrol(
     profile,
     stay,
     emergency,
+    ...(alertEmails !== undefined && { alertEmails }),
     team: parseHexId(team.id),
     identifiers: identifiers.map(parseHexId),
     cardRoot: root,
@@ -118,7 +118,7 @@ export async function enrol(
   // This throws if the card was blocked or replaced since the first attempt.
   const patient = await client.cards.patientOf(card, options);
   const isAnswerRecorded =
-    alertEmails === undefined || (await recordDeskAnswer(client, patient, alertEmails, options));
+    alertEmails === undefined || (await client.alerts.notices(patient, options)).isChosen;
   return { card, isKept, isNamed, isAnswerRecorded };
 }
 

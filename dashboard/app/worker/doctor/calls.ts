@@ -12,6 +12,7 @@ import * as delegations from './delegations.ts';
 import * as knownPatients from './known-patients.ts';
 import * as sharedWithMe from './shared-with-me.ts';
 import { listEndedShares } from './ended-shares.ts';
+import { listUnasked } from './unasked-patients.ts';
 import * as emergency from './emergency.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -35,6 +36,7 @@ export const doctorCalls = {
   'doctor.openLetterToReview': openLetterToReview,
   'doctor.openResultsToReview': openResultsToReview,
   'doctor.listUnreadConversations': listUnreadConversations,
+  'doctor.listUnasked': listUnasked,
   'doctor.listCorrections': listCorrections,
   'doctor.listOpenRequests': requests.listOpenRequests,
   'doctor.listPatients': patients.listPatients,

@@ -286,7 +286,7 @@ it(
     await inspect(page, 'arrivals');
 
     await click(page, `${uiText('desk.arrivals.enrol')}: Lind, Fay`);
-    await page.getByRole('radio', { name: uiText('desk.emergency.yes') }).check();
+    await page.locator('#emergency').check();
     await page.locator('#alert-emails-no').check();
     await inspect(page, 'arrival-enrol');
     await click(page, uiText('desk.enrol.action'));

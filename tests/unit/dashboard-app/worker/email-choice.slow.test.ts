@@ -4,12 +4,12 @@ import { monthAt } from '#client/clinical';
 import { currentCareIndex, deviceAnswer } from '#client/sdk';
 import {
   keepApplicantAnswer,
-  listUnasked,
   mayChoose,
   recordApplicantAnswer,
-  recordDeskAnswer,
 } from '../../../../dashboard/app/worker/alerts/email-choice.ts';
-import { Scene } from '../../sdk/moves/scene.ts';
+import { enrol } from '../../../../dashboard/app/worker/desk/enrolment.ts';
+import { listUnasked } from '../../../../dashboard/app/worker/doctor/unasked-patients.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
@@ -29,13 +29,35 @@ it('records an applicant’s answer at her first sign-in, and never over a later
   expect(await maria.alerts.notices(id)).toMatchObject({ isOn: false });
 });
 
-it('records the answer at the desk, and says so if the ledger refuses it', async () => {
-  const scene = await Scene.open(7);
-  const { doctor } = scene.north;
-  const [rut, ove] = [await scene.enrol('Rut'), await scene.enrol('Ove')];
-  expect(await recordDeskAnswer(doctor, rut.patient, false, {})).toBe(true);
-  expect(await doctor.alerts.notices(rut.patient)).toMatchObject({ isChosen: true, isOn: false });
-  expect(await recordDeskAnswer(scene.east.doctor, ove.patient, true, {})).toBe(false);
+it.each([
+  [7, 'gp', true],
+  [7, 'desk', false],
+  [8, 'desk', true],
+])('under rules %i, an enrolment by the %s records her answer: %s', async (rules, by, isRecorded) => {
+  using world = await World.open(rules);
+  const [team, client] = [await world.team('practice'), await world.as(by)];
+  await (await world.as('gp')).teams.addMembers(team, [await world.id('desk')], { job: 'receptionist' });
+  const { card, isAnswerRecorded } = await enrol(
+    fakeWorkerContext(client, by === 'gp' ? 'doctor' : 'staff'),
+    {
+      cardRoot: '07'.repeat(32),
+      profile: {
+        family: 'Vogel',
+        given: 'Erna',
+        birthDate: '1941-03-02',
+        sex: 'female',
+        number: '',
+        contact: '',
+      },
+      team: { id: toHex(team), name: 'Practice' },
+      emergency: false,
+      alertEmails: true,
+      identifiers: [],
+      startedAtMs: world.now,
+    },
+  );
+  const { isOn } = await client.alerts.notices(await client.cards.patientOf(card));
+  expect([isAnswerRecorded, isOn]).toEqual([isRecorded, isRecorded]);
 });
 
 it('lists a doctor’s patient while she has a device and has not chosen', async () => {

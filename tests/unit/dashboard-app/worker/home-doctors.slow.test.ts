@@ -233,7 +233,7 @@ it('an administrator sees whom a suspension would leave without cover, a treatin
     (await office('administrator.listOtherDependants', { id: await hexOf(world, name) })).patients.length;
   const terms = {
     delegate: await world.id('erik'),
-    categories: ['allergy', 'medication'],
+    categories: ['allergy', 'medication', 'vital-signs'],
     expiresAtMs: untilMs,
   };
   await alice.chart({ patient }).share(terms);
