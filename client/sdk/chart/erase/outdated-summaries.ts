@@ -13,14 +13,15 @@ import { isReplaced } from '../../records/store/versions.ts';
 import type { ErasureContext } from './plan.ts';
 import { isPatientOrGuardian, withRights } from './rights.ts';
 
+/** @returns whether any was erased, which takes the confirmation from the current one */
 export async function eraseOutdatedSummaries(
   { client, records, patient }: ErasureContext,
   given: CallOptions,
-): Promise<void> {
+): Promise<boolean> {
   const options = unlogged(given);
-  if (!(await isPatientOrGuardian(client, patient, options))) return;
+  if (!(await isPatientOrGuardian(client, patient, options))) return false;
   const { hits: gone } = await findReadable(records, { ...KEY_INFORMATION_QUERY, isErased: true }, options);
-  if (gone.length === 0) return;
+  if (gone.length === 0) return false;
   const { category, period } = EMERGENCY_COMPARTMENT;
   const query = { categories: [category], months: [period], keywords: [SUMMARY_KEYWORD], isByPeople: true };
   const replaced = (await findReadable(records, query, options)).hits.filter(isReplaced);
@@ -30,9 +31,11 @@ export async function eraseOutdatedSummaries(
     quotable.map(({ recordId }) => recordId),
     options,
   );
-  const outdated = replaced.filter(({ height }) =>
-    erased.some((one) => one.height <= height && height <= (one.erasedHeight ?? 0)),
+  const unfinished = erased.filter((one) =>
+    replaced.some(({ height }) => one.height <= height && height <= (one.erasedHeight ?? 0)),
   );
+  // A renewal of emergency access copies the summary as it is, even after the erasure.
+  const outdated = replaced.filter(({ height }) => unfinished.some((one) => one.height <= height));
   const copies = await withRights(
     client,
     patient,
@@ -43,4 +46,5 @@ export async function eraseOutdatedSummaries(
   const due = copies.flatMap(({ id, isDue }) => (isDue ? [id] : []));
   for (const ids of chunks(due, ERASE_RECORDS_MAX))
     await client.submit('record.erase', { patient, records: ids }, options);
+  return due.length > 0;
 }

@@ -1,7 +1,7 @@
 /** Decides how much of a device's long lane a search needs, so that years of readings are not fetched for one allergy. */
 import { equalBytes, keywordKey, laneIndexKey, searchTag, toHex } from '#crypto';
 import { readIndex, readRecord, stateKeys } from '#consensus/ledger';
-import { LIST_CATEGORIES } from '#client/clinical';
+import { FINDING_KEYWORD, LIST_CATEGORIES } from '#client/clinical';
 import { lifetimePlanOf } from '../../keys/keyring/former-plans.ts';
 import type { Connection } from '../../network/connection.ts';
 import { withoutView } from '../../network/ledger/proven-view.ts';
@@ -29,8 +29,11 @@ export function taskForLongLane(
 ): SearchTask | undefined {
   if (task.isByPeople !== true) return task;
   const possible = task.share ? undefined : (planOf(connection, task, lane)?.categories ?? LIST_CATEGORIES);
+  // A key holder knows whether the device may have filed a blood group or an implant among its results.
+  const isForKeyInformation = !task.share && task.terms.some((some) => some.includes(FINDING_KEYWORD));
+  const skipped = isForKeyInformation ? ['vital-signs'] : MEASUREMENT_CATEGORIES;
   const isWanted = ({ category }: { readonly category: string }): boolean =>
-    !MEASUREMENT_CATEGORIES.includes(category) && (possible?.includes(category) ?? true);
+    !skipped.includes(category) && (possible?.includes(category) ?? true);
   const compartments = task.compartments?.filter(({ name }) => isWanted(name));
   const seeds = task.seeds?.filter(isWanted);
   if ((compartments ?? seeds ?? []).length === 0) return undefined;

@@ -15,6 +15,11 @@ import type { CallOptions } from '../../network/transport/call-options.ts';
 /** The categories without which nobody can treat safely. */
 export const TREATING_CATEGORIES: readonly string[] = ['allergy', 'medication', 'vital-signs'];
 export const NOTES_CATEGORY = 'emergency';
+/**
+ * A share of documents cannot search that category, so a note is also marked for this grant, which cannot exist. That
+ * withholds nothing, and tells the share that it lacks a note.
+ */
+export const NOTES_SCOPE = new Uint8Array(32).fill(1);
 export const NOTE_KEYWORDS: readonly string[] = ['type:documentreference', 'type:binary'];
 
 /** Whether a compartment has the notes and letters of writers who lack the keys of `document`. */

@@ -10,7 +10,7 @@ import { withoutContentKeywords } from '../../records/marks/untagged.ts';
 import { replacedIdIn } from '../../records/search/upheld.ts';
 import { placementOfQueued } from '../../records/store/placement.ts';
 import { expandScope } from '../../records/sharing/scope.ts';
-import { isNotesCompartment } from '../../records/sharing/treating-scope.ts';
+import { isNotesCompartment, NOTES_SCOPE } from '../../records/sharing/treating-scope.ts';
 import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
 import { parseQueued, ownMarkOf } from '../../records/marks/own-mark.ts';
 
@@ -69,9 +69,13 @@ async function keptFromColleagues(
   if (!records.some(isNote)) return records;
   const { grantsOfColleagues } = await import('../treating/plan.ts').catch(throwUnreachable);
   const grants = await grantsOfColleagues(client, patient, options);
-  return records.map((one) =>
-    isNote(one) ? { ...one, withheldFrom: [...(one.withheldFrom ?? []), ...grants] } : one,
-  );
+  const isWaiting = (record: QueuedRecord): boolean =>
+    parseQueued(record)?.resourceType === 'DocumentReference' &&
+    !placementOfQueued(record).categories.includes('document');
+  return records.map((one) => {
+    const scopes = isNote(one) ? [...grants, ...(isWaiting(one) ? [NOTES_SCOPE] : [])] : [];
+    return scopes.length > 0 ? { ...one, withheldFrom: [...(one.withheldFrom ?? []), ...scopes] } : one;
+  });
 }
 
 const isSummary = ({ keywords }: QueuedRecord): boolean => keywords.includes(SUMMARY_KEYWORD);

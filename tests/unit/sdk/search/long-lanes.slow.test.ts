@@ -200,7 +200,7 @@ async function openInEmergency({ network, patient }: Scene, summariser: PhrClien
   return { rescuer, text: records.map(({ resource }) => new TextDecoder().decode(resource)).join() };
 }
 
-it('has a clinical device’s blood group in the emergency summary', async () => {
+it('has a clinical device’s blood group in the emergency summary and on the first screen', async () => {
   const scene = await openChart();
   const { network, owner, patient, sensor, allow } = scene;
   await allow(owner, 'vital-signs', 'allergy', 'laboratory');
@@ -213,7 +213,16 @@ it('has a clinical device’s blood group in the emergency summary', async () =>
     valueCodeableConcept: { text: 'AB negative' },
     effectiveDateTime: new Date(Date.now()).toISOString(),
   };
+  await owner.chart().updateCheckpoint({ isForced: true });
+  wait(network, DAY_MS);
   await network.client(sensor.client.keys).createResource(group, { patient });
+  const firstScreen = async () =>
+    JSON.stringify(
+      (await scene.doctor().chart({ patient }).keyInformation()).sections.map(({ lines }) => lines),
+    );
+  expect(await firstScreen()).toContain('AB negative');
+  await owner.chart().updateCheckpoint({ isForced: true });
+  expect(await firstScreen()).toContain('AB negative');
   expect((await openInEmergency(scene, owner)).text).toContain('AB negative');
 });
 

@@ -75,3 +75,18 @@ it('reaches shares of documents, and no colleague who treats without them', asyn
   await doctor.withhold(first);
   expect(await titlesIn(carl)).toEqual(['zqchecked', 'zqsecret note']);
 });
+
+it('makes a share of documents incomplete until a repair brings it in', async () => {
+  using scene = await openScene();
+  const grant = await scene.share('carl', { categories: ['document', 'allergy'] });
+  const carl = (await scene.world.as('carl')).chart({ grant });
+  const areComplete = async () => [
+    (await carl.search({ type: 'DocumentReference' })).complete,
+    (await carl.search({ type: 'AllergyIntolerance' })).complete,
+  ];
+  await writeNote(scene, 'zqlate');
+  expect(await areComplete()).toEqual([false, true]);
+  await scene.doctor.repairShares();
+  expect(await areComplete()).toEqual([true, true]);
+  expect(await titlesIn(carl)).toContain('zqlate');
+});

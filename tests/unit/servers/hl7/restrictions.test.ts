@@ -150,3 +150,17 @@ it('finds a note about the patient that an earlier release stored with its line 
   const original = stored.find(({ resourceType }) => resourceType === 'DocumentReference')!;
   expect(findRestricted(original, chart)).toEqual([expect.stringMatching(/^DiagnosticReport/)]);
 });
+
+it.each([
+  ['its order was restricted', { order: { 28: 'R' } }, 'A2', true],
+  ['only another of its results was', { result: { 26: 'SWTH' } }, 'A2', false],
+  ['another order was', { order: { 28: 'R' } }, 'A3', false],
+])('restricts a result that a later message adds if %s: %s', async (_, marks, number, isRestricted) => {
+  const later = message(
+    msh({ 10: 'later' }),
+    pid(),
+    obr({ 3: number, 4: 'S^Serology' }),
+    obx({ 3: 'R^Rubella' }),
+  );
+  expect((await restrictedIn(results(marks), later)).includes('Rubella')).toBe(isRestricted);
+});
