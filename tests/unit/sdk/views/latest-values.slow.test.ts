@@ -142,6 +142,27 @@ async function openChart() {
 
 const FIRST = ['29463-7 70 71', 'Sodium 140 139.9', 'eGFR 24 31'];
 
+it('keeps a number behind two failed repeats, in a walk and in a checkpoint’s list', async () => {
+  const { result, write, pass, read, renew, list } = await openChart();
+  const failed = { valueQuantity: undefined, valueString: 'Haemolysed', interpretation: undefined };
+  await write([result('potassium', 5.9, 2, { interpretation: [{ coding: [{ code: 'H' }] }] })]);
+  pass(DAY_MS);
+  await write([result('potassium', 0, 0.6, failed), result('potassium', 0, 0.5, failed)]);
+  pass(40 * DAY_MS);
+  const potassium = async () =>
+    (await read()).results
+      .filter(({ course }) => text(course.name) === 'Potassium')
+      .map(({ value, previous }) => [text(value), previous]);
+  const shown = [
+    ['5.9 mmol/L', undefined],
+    ['Haemolysed', expect.anything()],
+  ];
+  expect(await potassium()).toEqual(shown);
+  await renew();
+  expect(await list()).toBeDefined();
+  expect(await potassium()).toEqual(shown);
+});
+
 it('names the period first, then walks, and lists its result for the next device, also after 0.5.0', async () => {
   const { read, list, renew, released, patient } = await openChart();
   const recent = await read({ isRecent: true });
