@@ -114,6 +114,7 @@ export class PatientRegistration implements Registrar {
     try {
       if ((await administrator.people.find(client.keys.id, options)) === undefined)
         await client.people.register({ role: 'patient', home: doctor.nodeId, profile }, options);
+      await client.account.markHandedOver(options);
       application.identifiers ??= isCheckable(profile)
         ? await this.#check(applicant, application, options)
         : [];

@@ -117,6 +117,11 @@ export class Account {
     await this.#add({ kind: 'recovery-code', code: this.recoveryCode() }, '', options);
   }
 
+  /** Marks keys that somebody else made for their owner. They get no passphrase or passkey, so she must replace them. @internal */
+  async markHandedOver(options: CallOptions): Promise<void> {
+    await this.#add({ kind: 'recovery-code', code: this.recoveryCode() }, 'handed-over', options);
+  }
+
   /**
    * Stores the person's previous root keys at the node, where `withFormerKeys` finds them.
    * `rotation.replaceKeys` and `recoveries.regainWith` call this automatically.
@@ -258,7 +263,8 @@ export class Account {
     credential: Omit<NewCredential, 'labelKey'>,
     options: CallOptions,
   ): Promise<{ lookup: string }> {
-    const { addCredential } = await import('./credentials.ts').catch(throwUnreachable);
+    const { addCredential, requireOwnKeys } = await import('./credentials.ts').catch(throwUnreachable);
+    await requireOwnKeys(this, credential, options);
     return await addCredential(this.#connection, { ...credential, labelKey: this.#labelKey }, options);
   }
 
