@@ -110,7 +110,7 @@ describe('the share form', () => {
       categories: [],
       from: '2026-10',
       purpose: 'HRESCH',
-      includeCurrent: true,
+      includeCurrent: false,
       includeNew: false,
     });
   });
