@@ -7,6 +7,7 @@ import { toHex } from '#crypto';
 import { FhirRouter, PersonAccount } from '#servers/fhir';
 import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
 import { createFhirClient } from '../../servers/fhir/ward.ts';
+import { eraseAccount } from '../support/erasure.ts';
 
 const DEATH = { reason: 'death', survivor: null } as const;
 const WAITING = { reason: 'duplicates-waiting' };
@@ -55,7 +56,7 @@ describe('closing a record', () => {
 });
 
 describe('erasing an account', () => {
-  it('also erases a merged duplicate immediately, including nested duplicates', async () => {
+  it('also erases a merged duplicate with it, including nested duplicates', async () => {
     using world = await openWithPatient();
     const { patient: first } = await world.enrol('first');
     const second = await mergeTwin(world, 'second', first);
@@ -69,7 +70,7 @@ describe('erasing an account', () => {
     ]);
     expect([...new Set(world.network.requests.map(({ path }) => path))]).toEqual(['/state']);
 
-    expect((await erasure.erasePerson(world.patient)).remaining).toEqual([]);
+    expect((await eraseAccount(world.network, await world.as('pat'))).remaining).toEqual([]);
     for (const patient of [world.patient, first, second]) expect(await readable(world, patient)).toEqual([]);
   });
 
@@ -78,7 +79,7 @@ describe('erasing an account', () => {
     const reopened = await mergeTwin(world);
     await world.close('gp', null, 'twin');
     const other = await mergeTwin(world, 'other', reopened);
-    expect((await (await world.as('pat')).erasure.erasePerson(world.patient)).remaining).toEqual([]);
+    expect((await eraseAccount(world.network, await world.as('pat'))).remaining).toEqual([]);
     expect(await readable(world, reopened)).toContain('zqtwin');
     expect(await readable(world, other)).toEqual(['zqother']);
   });
@@ -134,7 +135,7 @@ describe('erasing an account', () => {
     await erasure.request(world.patient, 'person');
     await (await world.as('pat')).erasure.cancel(world.patient);
     world.wait(9);
-    expect(await erasure.duplicates(world.patient)).toMatchObject([{ erasure: 'due' }]);
+    expect(await erasure.duplicates(world.patient)).toMatchObject([{ erasure: 'unrequested' }]);
     expect(await outcomeOf(erasure.erasePerson(world.patient))).toBe('erasure-not-requested');
     expect(await readable(world, twin)).toEqual(['zqtwin']);
   });
@@ -195,7 +196,7 @@ describe('erasing an account', () => {
       ]);
     expect(await shown()).toMatch(/zqtwin.*zqlatex.*Example/);
 
-    await (await world.as('pat')).erasure.erasePerson(patient);
+    await eraseAccount(world.network, await world.as('pat'));
     const later = performance.now() + 6_000;
     const clock = vi.spyOn(performance, 'now').mockReturnValue(later);
     onTestFinished(() => clock.mockRestore());
