@@ -34,6 +34,7 @@ const KEY_PARTS: { readonly [Name in keyof typeof sdk.stateKeys]?: Checks } = {
   covered: twoIds,
   guardianRenewal: twoIds,
   markCounts: twoIds,
+  invited: twoIds,
   kitSince: numbered,
   generation: numbered,
   teamKey: numbered,

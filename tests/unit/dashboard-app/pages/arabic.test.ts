@@ -141,6 +141,8 @@ describe('an Arabic line', () => {
   it("describes an action with a noun after the person's name, because a verb would imply a gender", () => {
     const acts = Object.entries(arabic)
       .filter(([key]) => /^patient\.(act\.|accesses\.refused\.line)/.test(key))
+      // Cover lapses by nobody's act.
+      .filter(([key]) => key !== 'patient.act.cover.end.lapsed')
       .flatMap(([, message]) => (typeof message === 'string' ? [message] : Object.values(message)));
     expect(acts.length).toBeGreaterThan(40);
     expect(acts.filter((text) => !text.startsWith('{name}: '))).toEqual([]);

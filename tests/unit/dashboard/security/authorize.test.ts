@@ -51,13 +51,13 @@ describe('authorize', () => {
     }
   });
 
-  it('lets a suspended account only read the ledger and raise objections', () => {
+  it('lets a suspended account only read the ledger, raise objections and ask to move', () => {
     const suspended = accountIn('suspended');
     const maySend = (kind: string, sender = 'maria'): boolean =>
       authorize(suspended, { access: 'register-or-session', transaction: { sender: idOf(sender), kind } })
         .allowed;
     for (const [kind, { objection = false }] of Object.entries(KINDS))
-      expect(maySend(kind), kind).toBe(objection);
+      expect(maySend(kind), kind).toBe(objection || kind === 'person.move');
     expect(maySend('recovery.veto', 'bob')).toBe(false);
     const open = ROUTES.filter(
       ({ access }) => access !== 'public' && authorize(suspended, { access }).allowed,

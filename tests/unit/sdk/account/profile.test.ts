@@ -100,7 +100,7 @@ describe('the profile of a registration', () => {
 
   it.each([
     ['one field', 'x'.repeat(1001), 0],
-    ['the copies for eight administrators', 'م'.repeat(1000), 8],
+    ['the copies for thirty administrators', 'م'.repeat(1000), 30],
   ])('says that it is too long for %s', (_, message, count) => {
     const administrators = Array.from({ length: count }, (_, i) => network.person(`office ${i}`)).map(
       ({ id, publicKeys: keys }) => ({ id, keys }),
