@@ -33,6 +33,9 @@ export const okDiagnostic = (part: Diagnostic['part'], text: string): Diagnostic
   text,
 });
 
+/** The digits of an account's id that the pages show. */
+export const accountNumber = (id: string): string => id.slice(0, 8);
+
 /** Describes a thrown error with the text from the error guide. */
 export function diagnosticFromError(part: Diagnostic['part'], error: unknown): Diagnostic {
   if (!(error instanceof Error)) return { part, state: 'failed', text: 'an unknown failure' };

@@ -1,6 +1,6 @@
 import type { StaffReport } from '#node/api';
 import type { Config } from '#node/config';
-import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
+import { accountNumber, okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 const TEST_MAIL = {
   subject: 'Test message from PHR Mesh',
@@ -62,7 +62,7 @@ export function diagnoseUnmailed(report: StaffReport | undefined): Diagnostic[] 
     {
       part: 'mail',
       state: 'warning',
-      text: `these doctors have no address for urgent values: ${accounts.join(', ')}${others}`,
+      text: `these doctors have no address for urgent values: ${accounts.map((id) => accountNumber(id)).join(', ')}${others}`,
       mend: 'Ask each of them to add one under Account. An administrator finds their names by these numbers.',
     },
   ];

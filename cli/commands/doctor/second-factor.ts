@@ -4,13 +4,11 @@ import { createSelfSealer } from '#node/backup/self-sealed-box.ts';
 import { staffSettings, type Config } from '#node/config';
 import { nodeKeysOf, readNodeKeyFile } from '#node/node-key.ts';
 import { localApiUrl } from '../../fetch-status.ts';
-import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
+import { accountNumber, okDiagnostic, type Diagnostic } from './diagnostic.ts';
 import { diagnoseUnmailed } from './mail.ts';
 import { diagnoseOwnStandIn } from './stand-in.ts';
 
 const TIMEOUT_MS = 30_000;
-/** The pages show this many digits of an account number. */
-const ACCOUNT_DIGITS = 8;
 
 /**
  * Says whether staff need a second factor, whom it stops, and which members would let a passphrase through.
@@ -85,7 +83,7 @@ function* accountDiagnostics(
   hasOutageNetworks: boolean,
 ): Generator<Diagnostic> {
   const stops = secondFactor === 'required' ? 'stops' : 'would stop';
-  const listed = accounts.map(({ id, role }) => `${id.slice(0, ACCOUNT_DIGITS)} (${role})`);
+  const listed = accounts.map(({ id, role }) => `${accountNumber(id)} (${role})`);
   if (passphraseOnly > accounts.length) listed.push(`and ${passphraseOnly - accounts.length} more`);
   yield passphraseOnly === 0
     ? okDiagnostic('staff', `the second factor ${stops} no account at this node`)

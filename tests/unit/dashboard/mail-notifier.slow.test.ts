@@ -3,9 +3,10 @@ import os, { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
-import { deriveNodeKeys, sha256, toHex, utf8 } from '#crypto';
+import { deriveNodeKeys, sha256, toBase64Url, toHex, utf8 } from '#crypto';
+import { STAFF_REPORT_CONTEXT, staffReportSchema } from '#node/api';
 import type { NotificationTarget } from '#node/services';
-import { diagnoseMail } from '../../../cli/commands/doctor/mail.ts';
+import { diagnoseMail, diagnoseUnmailed } from '../../../cli/commands/doctor/mail.ts';
 import {
   AddressVerification,
   CODE_LIFETIME_MS,
@@ -148,6 +149,21 @@ describe('an email address', () => {
     await ask(maria, 'DELETE', '/mail');
     expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: true, topics: [] });
     expect(stored()).not.toContain(row);
+  });
+
+  it('is missed by "phr doctor" until each doctor gets urgent values there', async () => {
+    const diagnose = async () => {
+      const time = utf8(String(served.clock.now()));
+      const request = toBase64Url(services.selfSealer.seal(utf8(STAFF_REPORT_CONTEXT), time));
+      const report = await served.ask({ method: 'POST', path: '/api/v1/staff/report', json: { request } });
+      return diagnoseUnmailed(staffReportSchema.parse(report.json()));
+    };
+    const text = `these doctors have no address for urgent values: ${toHex(alice.id).slice(0, 8)}`;
+    expect(await diagnose()).toMatchObject([{ state: 'warning', text }]);
+    await subscribe(alice, ADDRESS, { topics: ['news'] });
+    expect(await diagnose()).toMatchObject([{ state: 'warning', text }]);
+    await choose(alice, ADDRESS);
+    expect(await diagnose()).toMatchObject([{ state: 'ok' }]);
   });
 
   it('is refused by a node that sends no mail', async () => {
