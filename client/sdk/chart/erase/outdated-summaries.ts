@@ -2,9 +2,10 @@
  * Erases the replaced emergency summaries that may quote an erased entry. It goes by the ledger alone, so it finishes an
  * erasure with `summary: 'later'` whichever client began it.
  */
-import { ERASE_RECORDS_MAX } from '#consensus/ledger';
+import { ERASE_RECORDS_MAX, readChartHead } from '#consensus/ledger';
 import { chunks } from '../../network/collections.ts';
 import { SUMMARY_KEYWORD } from '../../network/journal/journal-entry.ts';
+import { followState } from '../../network/ledger/follow-state.ts';
 import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
 import { KEY_INFORMATION_QUERY } from '../../reading/checkpoint/key-records.ts';
 import { EMERGENCY_COMPARTMENT } from '../../reading/emergency/compartment.ts';
@@ -19,7 +20,8 @@ export async function eraseOutdatedSummaries(
   given: CallOptions,
 ): Promise<boolean> {
   const options = unlogged(given);
-  if (!(await isPatientOrGuardian(client, patient, options))) return false;
+  const { erasures } = await followState(client, (get) => readChartHead(get, patient), options);
+  if (erasures === 0 || !(await isPatientOrGuardian(client, patient, options))) return false;
   const { hits: gone } = await findReadable(records, { ...KEY_INFORMATION_QUERY, isErased: true }, options);
   if (gone.length === 0) return false;
   const { category, period } = EMERGENCY_COMPARTMENT;

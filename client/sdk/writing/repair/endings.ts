@@ -2,12 +2,14 @@
  * Brings the end of a medicine, allergy or condition into the shares that show the entry as current. A writer of this
  * release usually files it there already; see `../../records/sharing/file-endings.ts`.
  */
-import { findListEndings } from '#client/clinical';
+import { at, findListEndings, isCurrentListEntry, textOf, wordsOf } from '#client/clinical';
 import { idOf } from '../../reading/checkpoint/key-sources.ts';
+import type { RecordQuery } from '../../reading/entries/source.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { distinct } from '../../records/store/placement.ts';
 import { entryIdOf } from '../../records/store/refiled.ts';
-import { buildDisplayContext, parseRecordResource } from '../../records/store/versions.ts';
+import { codeKeywordIn } from '../../records/store/version-keywords.ts';
+import { buildDisplayContext, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
 import { refilingOf } from './entries.ts';
 import type { Refiling, RepairedShare, RepairRun } from './repair-run.ts';
 
@@ -20,10 +22,8 @@ export interface Ending {
 /** The ends in the key information's records that are not withheld. */
 export async function findEndings(run: RepairRun, shares: readonly RepairedShare[]): Promise<Ending[]> {
   if (shares.length === 0) return [];
-  // A share of some months can have an entry whose end is history to the checkpoint.
-  let isWhole = false;
-  for (const share of shares) isWhole ||= await run.isLimited(share);
-  const records = await run.keyRecords(isWhole);
+  const key = await run.keyRecords();
+  const records = [...key, ...(await openResolved(run, shares, key))];
   const byResource = new Map<unknown, OpenedRecord>(records.map((one) => [parseRecordResource(one), one]));
   const context = buildDisplayContext(records, undefined, { nowMs: run.context.now() });
   return [...findListEndings(context)].flatMap(([end, entries]) => {
@@ -31,6 +31,46 @@ export async function findEndings(run: RepairRun, shares: readonly RepairedShare
     const ended = entries.flatMap((one) => byResource.get(one) ?? []).map(({ hit }) => entryIdOf(hit));
     return record === undefined || run.isKeptOut(record.hit) ? [] : { record, ended };
   });
+}
+
+/**
+ * A long chart's checkpoint only counts the conditions that have ended, and their earlier versions. For a share of some
+ * months, this opens those that may end a condition which reads as current by itself.
+ */
+async function openResolved(
+  run: RepairRun,
+  shares: readonly RepairedShare[],
+  key: readonly OpenedRecord[],
+): Promise<readonly OpenedRecord[]> {
+  const known = new Set(key.map(({ hit }) => entryIdOf(hit)));
+  const open = async (query: Pick<RecordQuery, 'months' | 'anyOf'>): Promise<readonly OpenedRecord[]> => {
+    const hits = await run.find({ ...query, categories: ['condition'] });
+    return await run.open(hits.filter((hit) => !isReplaced(hit) && !known.has(entryIdOf(hit))));
+  };
+  const parts = shares
+    .filter(({ isLimited }) => isLimited !== false)
+    .flatMap(({ scope }) => scope.filter(({ categories }) => categories.includes('condition')));
+  if (parts.length === 0) return [];
+  const isCurrent = (one: OpenedRecord): boolean =>
+    one.hit.compartment.category === 'condition' &&
+    isCurrentListEntry(parseRecordResource(one), run.context.now());
+  const shared = await open(
+    parts.every(({ months }) => months)
+      ? { months: distinct(parts.flatMap(({ months = [] }) => months)) }
+      : {},
+  );
+  // A later version of a superseded entry may have another name.
+  if (shared.some(isCurrent)) return await open({});
+  const anyOf = distinct(key.filter(isCurrent).flatMap(nameKeywordsOf));
+  return anyOf.length === 0 ? [] : await open({ anyOf });
+}
+
+/** Keywords of which every entry with this one's name has one: its longest word, and its code. */
+function nameKeywordsOf(record: OpenedRecord): string[] {
+  const code = parseRecordResource(record)?.['code'];
+  const words = wordsOf(textOf(at(code, 'text') ?? at(code, 'coding', 'display')) ?? '');
+  const longest = words.toSorted((a, b) => b.length - a.length).slice(0, 1);
+  return [...longest, codeKeywordIn(record.keywords.map(({ keyword }) => keyword)) ?? []].flat();
 }
 
 /**

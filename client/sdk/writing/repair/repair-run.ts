@@ -77,7 +77,7 @@ export class RepairRun {
   readonly #searches = new Map<string, readonly Hit[]>();
   #marks: Marks = { isInForce: false, all: new Map(), ofShare: new Map(), delegated: [] };
   #canMark: boolean | undefined;
-  readonly #keyRecords = new Map<boolean, readonly OpenedRecord[]>();
+  #keyRecords: readonly OpenedRecord[] | undefined;
 
   private constructor(context: RepairContext, patient: Uint8Array, options: CallOptions) {
     this.context = context;
@@ -167,17 +167,13 @@ export class RepairRun {
     return args[0].length === 0 ? [] : await this.#finder.open(...args);
   }
 
-  /**
-   * Opens the sources of the key information that have no correction. The extracts need them all too.
-   * @param isWhole includes those that a long chart's checkpoint only counts, such as resolved conditions
-   */
-  async keyRecords(isWhole = false): Promise<readonly OpenedRecord[]> {
-    const known = this.#keyRecords.get(isWhole);
-    if (known) return known;
-    const { hits } = await findKeyRecords(this.context.records, { part: 'key', isWhole }, this.options);
-    const records = await this.open(hits.filter((hit) => !isReplaced(hit)));
-    this.#keyRecords.set(isWhole, records);
-    return records;
+  /** Opens the sources of the key information that have no correction. The extracts need them all too. */
+  async keyRecords(): Promise<readonly OpenedRecord[]> {
+    if (this.#keyRecords === undefined) {
+      const { hits } = await findKeyRecords(this.context.records, { part: 'key' }, this.options);
+      this.#keyRecords = await this.open(hits.filter((hit) => !isReplaced(hit)));
+    }
+    return this.#keyRecords;
   }
 
   /** The records in a share's compartments by hex id, whatever their marks. Each hit names a shared compartment. */

@@ -170,3 +170,20 @@ it('a share of some months gets the end of its condition, although a checkpoint 
   await own.updateCheckpoint({ isForced: true });
   expect(await everyWord(await scene.give({ from: '2014-02', to: '2014-02' }))).toBe('zqenda zqgout');
 });
+
+it('so does one that has an outdated version, which was imported after the resolved one', async () => {
+  using scene = await openFilingScene();
+  const condition = (id: string, text: string, day: string, more: object = {}) => ({
+    resourceType: 'Condition',
+    id,
+    meta: { lastUpdated: `${day}T00:00:00Z` },
+    code: { text },
+    recordedDate: day,
+    ...more,
+  });
+  const ended = (id: string, day: string) => condition(id, `zqended${id}`, day, { abatementDateTime: day });
+  await scene.own.import(bundle(ended('a', '2016-06-01'), ended('b', '2020-06-01')));
+  await scene.own.import(bundle(condition('a', 'zqgout', '2014-02-10')));
+  await scene.own.updateCheckpoint({ isForced: true });
+  expect((await found(await scene.give({ from: '2014-02', to: '2014-02' }))).words).toBe('zqendeda');
+});
