@@ -7,13 +7,13 @@ import { RESTRICTED_LABEL, restricts } from '../cda/confidentiality.ts';
 import { at, isObject, objectsOf, textOf, type Resource } from '../resource.ts';
 import { withholdingOf } from '../withholding.ts';
 import { keyOf, type ChartDraft } from './chart-draft.ts';
-import { commentOf } from './datatypes.ts';
+import { commentOf, localSystem } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { isOriginal, originalBytes } from '../codes/hl7-names.ts';
 import { groupOrders, testOf, type OrderGroup } from './order-groups.ts';
 import { decodeStored, type Segment } from './segments.ts';
 import { namesAllergy } from './sources.ts';
-import { hasNumber, storedTest } from './stored-report.ts';
+import { COLLECTION_SHIFT_MS_MAX, hasNumber, storedTest, timeOf } from './stored-report.ts';
 
 /** MSH-8 and OBX-13 have no table, and often hold a password or a user's name, so only these values count. */
 const RESTRICTED = /^(?:[RV]|RE|VR|(?:VERY )?RESTRICTED|CONFIDENTIAL)$/i;
@@ -79,14 +79,23 @@ export function findContinued(draft: ChartDraft, known: ReadonlySet<string> = ne
   return [...draft.changes.values()].flatMap((report) => {
     if (report.resourceType !== 'DiagnosticReport') return [];
     const before = draft.before(keyOf(report));
-    // The first identifier is the laboratory's own number, under which it reports a test that it has added.
-    const number = objectsOf(report['identifier']).slice(0, 1);
-    const earlier = before
-      ? [before]
-      : draft.stored('DiagnosticReport').filter((one) => hasNumber(one, number));
+    const earlier = before ? [before] : reportsOfSpecimen(report, draft);
     if (earlier.length === 0 || !earlier.every(isWhollyRestricted)) return [];
     return [report, ...resolve(report['result'], draft)].map(keyOf).filter((key) => draft.changes.has(key));
   });
+}
+
+/**
+ * The stored reports to which the laboratory has added this one. A whole requisition shares its placer number, and a
+ * laboratory uses its own numbers again.
+ */
+function reportsOfSpecimen(report: Resource, draft: ChartDraft): Resource[] {
+  const filler = objectsOf(report['identifier']).filter(({ system }) =>
+    textOf(system)?.startsWith(localSystem('filler')),
+  );
+  const isNear = (one: Resource): boolean =>
+    Math.abs(timeOf(one) - timeOf(report)) <= COLLECTION_SHIFT_MS_MAX;
+  return draft.stored('DiagnosticReport').filter((one) => hasNumber(one, filler) && isNear(one));
 }
 
 /** Adds a security label to the entries that the draft's message restricts. Later versions keep it. */

@@ -1,10 +1,10 @@
 /**
  * Finds the stored readings that a table's new ones may be other readings of: in another zone, order of day and month,
- * unit, column or specimen. It needs no journal, so it holds for an edited or renamed file. A likeness only stops the
+ * unit, decimal mark or specimen. It needs no journal, so it holds for an edited or renamed file. A likeness only stops the
  * import until somebody has decided.
  */
 import { toHex } from '#crypto';
-import { at, categoryOf, objectsOf, rowKeywordOf, textOf, type Resource } from '#client/clinical';
+import { at, objectsOf, rowKeywordOf, textOf, type Resource } from '#client/clinical';
 import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
 import { tryParseResource } from '../../records/store/resource-record.ts';
@@ -22,7 +22,6 @@ interface Reading {
   readonly time: string;
   readonly value: string;
   readonly unit: string;
-  readonly isLaboratory: boolean;
 }
 
 /**
@@ -73,7 +72,6 @@ function readingOf(resource: Resource | undefined): Reading | undefined {
     // A stored decimal may keep its trailing zeros.
     value: quantities.map(({ value }) => Number(JSON.stringify(value))).join('/'),
     unit: textOf(at(quantities[0], 'unit')) ?? '',
-    isLaboratory: categoryOf(resource) === 'laboratory',
   };
 }
 
@@ -94,6 +92,6 @@ function resembles(a: Reading, b: Reading): boolean {
       [a.time, withDayAsMonth(a.time)].some((time) => time.slice(0, 16) === b.time.slice(0, 16))
     );
   if (a.value === b.value) return a.unit !== b.unit;
-  // A vital sign is often measured twice on a day, and a day's total grows until midnight.
-  return a.isLaboratory || digitsOf(a.value) === digitsOf(b.value);
+  // Any other value may be a second sample or a correction, which must not wait.
+  return digitsOf(a.value) === digitsOf(b.value);
 }

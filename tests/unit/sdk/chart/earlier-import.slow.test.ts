@@ -157,3 +157,13 @@ it('stops a table in a folder with documents', async () => {
     stored: 4,
   });
 });
+
+it('does not stop the second sample of a day', async () => {
+  const chart = (await openClinic()).maria.chart();
+  const sample = (potassium: number, sodium: number): Uint8Array =>
+    utf8(
+      `Date,Test,Result,Unit\n2026-03-01,Potassium,${potassium},mmol/L\n2026-03-01,Sodium,${sodium},mmol/L\n`,
+    );
+  await chart.import(sample(4.6, 139));
+  expect(await chart.import(sample(7.1, 134))).toMatchObject({ stored: 2 });
+});

@@ -164,3 +164,15 @@ it.each([
   );
   expect((await restrictedIn(results(marks), later)).includes('Rubella')).toBe(isRestricted);
 });
+
+it.each<[string, Fields, Fields, boolean]>([
+  ['the same filler number', {}, {}, true],
+  ['a filler number that is used again years later', { 7: '20190101080000+0000' }, {}, false],
+  ['only the same placer number', { 2: 'REQ', 3: '' }, { 2: 'REQ', 3: '' }, false],
+])('restricts another test under %s', async (_, first, later, isRestricted) => {
+  const restricted = await restrictedIn(
+    message(msh({ 8: 'R' }), pid(), obr({ 4: 'S^Serology', ...first }), obx({ 3: 'H^HIV' })),
+    message(msh({ 10: 'later' }), pid(), obr(later), obx()),
+  );
+  expect(restricted.includes('Potassium')).toBe(isRestricted);
+});
