@@ -21,7 +21,7 @@ async function removeNorth(): Promise<void> {
     .flatMap((name) => nodes.administrators(name))
     .map(({ keys }) => nodes.client(keys, 'east'));
   const removal = { institution: nodes.keysOf('north').id, fromHeight: nodes.status('east')!.height + 12 };
-  const { hash } = await voters[0].membership.remove(removal);
+  const { hash } = await voters[0].consortium.remove(removal);
   await voteUntilDecided(voters, hash, new AbortController().signal);
   await pollUntilDefined(() => nodes.status('east')?.validators.length === 4 || undefined, 'four members');
   await nodes.stop('north');

@@ -2,7 +2,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { firstRows } from '../../../tier.ts';
 import { finding, openHospital, type Hospital } from '../support/archive.ts';
 import { DAY_MS, wait } from '../support/region.ts';
-import { eraseAccount } from '../support/erasure.ts';
+import { eraseAccount, eraseRecords } from '../support/erasure.ts';
 
 let hospital: Hospital;
 let office;
@@ -43,8 +43,12 @@ const ENDINGS = {
     TEAM,
     admit,
     async ({ self }) => {
-      for (const entry of (await self.chart().search({ type: 'Condition' })).entries)
-        await self.chart().erase(entry);
+      const { entries } = await self.chart().search({ type: 'Condition' });
+      await eraseRecords(
+        hospital.network,
+        self,
+        entries.map(({ id }) => id),
+      );
     },
   ],
   'a death, for the home team': [TEAM, register, (scene) => die(scene, 400)],

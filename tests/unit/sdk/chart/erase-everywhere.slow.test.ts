@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { toHex } from '#crypto';
+import { equalBytes, recordIdOf, toHex } from '#crypto';
 import { CATEGORIES } from '#client/clinical';
 import { FhirRouter, PersonAccount } from '#servers/fhir';
 import { Hl7Feed, Inbox } from '#servers/hl7';
@@ -23,8 +23,10 @@ import { openHospital } from '../../servers/fhir/hospital.ts';
 import { createFhirClient, mrn } from '../../servers/fhir/ward.ts';
 import { adt, hl7Time, message, msh, obr, obx, pid } from '../../servers/hl7/messages.ts';
 import { NETWORK_START_MS } from '../support/fake-network.ts';
+import { anchoredSince } from '../support/key-snapshots.ts';
 import { everyRecord, plantedWords } from '../support/planted-words.ts';
 import { administratorsAt, DAY_MS } from '../support/region.ts';
+import { eraseEntry, makeErasable } from '../support/erasure.ts';
 
 const KEY_WORDS = ['cda', 'correction', 'fhir', 'hlallergy', 'kept', 'reimport', 'sdk'];
 const OLD_WORDS = ['entry', 'import'];
@@ -89,6 +91,18 @@ beforeAll(async () => {
 
   await plantThroughPages();
   await plantThroughPrograms();
+
+  // The wait comes first, so that the share and the emergency are still running at the erasure.
+  const theirs = anchoredSince(network, 0)
+    .filter(({ writer }) => !equalBytes(writer, patient))
+    .map(({ writer, record }) => recordIdOf(patient, writer, record.nonce));
+  const anchored = await maria.records.anchored(theirs);
+  await makeErasable(
+    network,
+    maria,
+    theirs.filter((_, i) => anchored[i] !== undefined),
+  );
+  vi.setSystemTime(network.timeMs);
 
   [delegate, rescuer] = [await hospital.join('bob', 'doctor', 2), await hospital.join('eve', 'doctor', 2)];
   ({ grant } = await maria.sharing.grant({
@@ -299,10 +313,11 @@ it('leaves no word of an erased entry visible to any reader', async () => {
 it('finds the HL7 message of a result whose report was erased first', async () => {
   await deliver(message(...order('C'), obx({ 3: 'ORPH^zqorphan' })));
   const chart = maria.chart();
-  for (const report of (await chart.search({ type: 'DiagnosticReport' })).entries) await chart.erase(report);
+  const erase = (entry) => eraseEntry(hospital.network, chart, entry);
+  for (const report of (await chart.search({ type: 'DiagnosticReport' })).entries) await erase(report);
   const [result] = (await chart.search({ type: 'Observation', text: 'zqorphan' })).entries;
-  const { kept } = await chart.erase(result);
+  const { kept } = await erase(result);
   expect(plantedWords(await everyRecord(chart))).toEqual(['kept', 'orphan']);
-  for (const copy of kept) await chart.erase(copy);
+  for (const copy of kept) await erase(copy);
   expect(plantedWords(await everyRecord(chart))).toEqual(['kept']);
 });

@@ -16,6 +16,7 @@ import {
   recover,
   wait,
 } from '../support/region.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 const DATE = '2026-11-20T08:00:00Z';
 const condition = (word) => ({ resourceType: 'Condition', code: { text: `zq${word}` } });
@@ -142,7 +143,7 @@ describe('chart.erase', () => {
       await alice.chart({ patient }).create(condition('later'));
       return await submit(...args);
     });
-    await chart.erase(entry);
+    await eraseEntry(network, chart, entry);
     expect([await words(), await summaryWords()]).toEqual([
       ['kept', 'later'],
       ['kept', 'later'],

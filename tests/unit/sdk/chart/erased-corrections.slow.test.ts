@@ -10,6 +10,7 @@ import {
   SODIUM,
   version,
 } from '../withholding/scene.ts';
+import { eraseEntry } from '../support/erasure.ts';
 
 const scene = await openScene();
 const { own, doctors } = scene;
@@ -46,7 +47,7 @@ it.each(['first', 'last'] as const)('lists and erases both versions, given the %
   const versions = await changeAfterErasure(`zqerased${given}`);
   const { entries } = await own.history(versions[given]);
   expect.soft(entries.map(({ id }) => id)).toEqual([versions.last.recordId, versions.first.recordId]);
-  await own.erase(versions[given]);
+  await eraseEntry(scene.world.network, own, versions[given]);
   const removed = (await own.removedEntries()).entries.map(({ id }) => id);
   expect(removed).toContainEqual(versions.last.recordId);
   expect(removed).not.toContainEqual(versions.first.recordId);
