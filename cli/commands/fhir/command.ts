@@ -184,13 +184,13 @@ async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCod
         ...(isNew ? { token } : {}),
       }),
     );
-    const migration =
-      options.text('data') === undefined &&
-      recodeAfterChange(served.account.clientFor(''), args)
-        .then(() => migrateAtFirstStart(served.account.clientFor(''), args))
-        .catch((error: unknown) => {
+    const migrate = async (): Promise<void> => {
+      for (const step of [recodeAfterChange, migrateAtFirstStart])
+        await step(served.account.clientFor(''), args).catch((error: unknown) => {
           if (!io.signal.aborted) onFailure(error);
         });
+    };
+    const migration = options.text('data') === undefined && migrate();
     await whenAborted(io.signal);
     await migration;
     return EXIT.ok;

@@ -9,7 +9,8 @@ const BY_GROUP = /^anti[- ](D|C|Cw|E|K|Kell|Duffy|Kidd|(Fy|Jk|Le|Lu|Kp|Js)\s?\(?
 const BY_LOINC_NAME = /^(little )?(D|C|E|K|M|N|S|Fy|Jk|Le|Lu|Kp|Js)( sup\(\w\))? Ab\b/i;
 
 /** The other antibodies that a transfusion or an anticoagulant must allow for. */
-const DIRECT_OR_HEPARIN = /\bdirect (anti-?globulin|coombs)|\b(heparin|pf-?4)\b.{0,40}\b(antibod|ab\b)/i;
+const DIRECT_OR_HEPARIN =
+  /^direct (anti-?globulin|coombs)|^(anti\W?)?(heparin|pf-?4)\W+((heparin|pf-?4|induced|platelet|igg)\W+)*(antibod|ab\b)/i;
 
 export const namesRedCellAntibody = (name: string): boolean =>
   [NAMED, BY_GROUP, BY_LOINC_NAME, DIRECT_OR_HEPARIN].some((pattern) => pattern.test(name));

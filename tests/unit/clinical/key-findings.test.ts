@@ -62,7 +62,10 @@ it.each([
   ['Heparin-induced platelet antibody', 'Positive', true],
   ['Partner', 'AB Rh positive', false],
   ['Unit label', 'O Rh negative', false],
-  ['Streptococcus group', 'B', false],
+  ['Streptococcus group', 'B positive', false],
+  ['Partner group', 'AB Rh positive', false],
+  ['Cord blood grp', 'O POS', false],
+  ['HIV (heparin plasma) antibody', 'Positive', false],
   ['hCG', 'Positive', false],
 ])('decides whether "%s: %s" is listed with the blood group', (name, valueString, isListed) => {
   const context = createRecordContext([result(name, { valueString })], { nowMs: Date.parse('2026-03-13') });

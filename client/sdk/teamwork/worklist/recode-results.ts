@@ -86,7 +86,9 @@ async function recodeChart(
       : [];
   });
   const written = await records.restate(changes, options);
-  return { count: written.length, isComplete: complete && opened.unavailable.length === 0 };
+  // A result that the patient has corrected gets no new version, because that would dismiss her correction.
+  const isComplete = complete && opened.unavailable.length === 0 && written.length === changes.length;
+  return { count: written.length, isComplete };
 }
 
 /** A version that searches find by its new meaning, and no longer by its old one. It takes its place in the inbox. */

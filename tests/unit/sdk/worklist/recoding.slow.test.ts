@@ -33,10 +33,12 @@ async function openLaboratory() {
   };
   await store(null, SERUM, 4.1, 3);
   await store(null, coded('urn:lab', 'KU', 'K spot'), 4.6, 2);
-  await store(SERUM, coded('urn:lab', 'KU', 'K spot'), 4.9, 1);
+  const mapped = await store(SERUM, coded('urn:lab', 'KU', 'K spot'), 4.9, 1);
   return {
     patient,
     writer,
+    correct: () =>
+      maria.chart().update(mapped.recordId, result(coded('urn:lab', 'KU', 'K spot'), [4.8, 'mmol/L'])),
     /** The latest value of each test, with the one before it. */
     async latest(): Promise<string[][]> {
       const page = fakeWorkerContext(network.client(alice.keys), 'doctor');
@@ -65,6 +67,13 @@ it.each([
   const { entries } = await corrected.chart({ patient }).search({ text: `loinc:${SERUM}` });
   expect(entries).toHaveLength(1);
   expect(await corrected.worklist.recodeResults(query)).toMatchObject({ recoded: 0 });
+});
+
+it('leave their chart unchecked while a patient’s correction keeps one from being recoded', async () => {
+  const { patient, writer, correct } = await openLaboratory();
+  await correct();
+  const { unchecked } = await writer(null).worklist.recodeResults({ loinc: [SERUM] });
+  expect(unchecked).toEqual([{ patient, code: 'incomplete' }]);
 });
 
 it('are recoded by a server that starts with the changed file, once', async () => {
