@@ -1,22 +1,16 @@
 /**
- * Chooses the results that a summary shows: the newest of each test, plus any result that is not known to be
- * older.
+ * Chooses the current results of one test: the newest, plus any result that is not known to be older.
  */
 import { isFromMessage } from '../../codes/hl7-names.ts';
 import { isSusceptibility, reportsGrowth } from '../../laboratory/microbiology.ts';
 import type { ResultFlag } from '../../codes/result-flag.ts';
-import { at, objectsOf, type JsonObject, type Resource } from '../../resource.ts';
+import { at, type JsonObject, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
-import { isEmptyPhrase } from '../../wording/phrase.ts';
-import { displayResource } from '../display-resource.ts';
-import { withoutRangeNotes } from '../line.ts';
 import { isBlankObservation } from '../resources/rule.ts';
-import { otherSubject, unknownFocus } from '../other-subject.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
-import type { ResourceDisplay } from '../types.ts';
 import { AHEAD_MS, hasDoubtedOwner } from './series.ts';
 import { parentsOf } from '../../meaning/result-parents.ts';
-import { isolateOf, testIdentity } from '../../meaning/test-identity.ts';
+import { isolateOf } from '../../meaning/test-identity.ts';
 import { hasRejectedSpecimen } from '../../meaning/specimen.ts';
 import { isSelfReported } from '../../meaning/self-reported.ts';
 import { OTHER_ANSWERS_MS, wordsOfAnswer } from './worded-answers.ts';
@@ -96,7 +90,7 @@ export function currentSinceMs(current: readonly DatedResult[], context: RecordC
   return Math.max(number?.fromMs ?? -Infinity, (settled[0]?.fromMs ?? -Infinity) - OTHER_ANSWERS_MS);
 }
 
-type FlaggedResult = DatedResult & { readonly flags: readonly ResultFlag[] };
+export type FlaggedResult = DatedResult & { readonly flags: readonly ResultFlag[] };
 
 /** The time by which a current result is listed. A finding comes before the unremarkable answers that followed it. */
 export function listedAtMs(
@@ -129,101 +123,4 @@ function unreplaced<T extends DatedResult>(sorted: readonly T[], context: Record
     return report !== undefined && report === parentsOf(other.resource, context).at(-1);
   };
   return sorted.filter((one) => newest.some((other) => isBeside(one, other)));
-}
-
-const isEmptyReport = (resource: Resource, { value, parts }: ResourceDisplay): boolean =>
-  resource.resourceType === 'DiagnosticReport' &&
-  resource['presentedForm'] === undefined &&
-  isEmptyPhrase(value) &&
-  parts.length === 0;
-
-interface ShownResult extends FlaggedResult {
-  readonly display: ResourceDisplay;
-}
-
-function shownResult(resource: Resource, context: RecordContext): ShownResult {
-  const display = displayResource(resource, context);
-  const hasFailedPart =
-    isEmptyReport(resource, display) ||
-    objectsOf(resource['component']).some((part) => 'dataAbsentReason' in part);
-  return {
-    ...datedResult(resource, display.time?.start ?? display.time?.end),
-    ...(hasFailedPart && { hasFailedPart }),
-    flags: display.flags,
-    display,
-  };
-}
-
-const isUsable = ({ display }: ShownResult): boolean =>
-  display.standing === 'current' && display.isSafe && display.isBelieved;
-
-const testKey = (resource: Resource, context: RecordContext): string =>
-  resource.resourceType + testIdentity(resource, resource, context).key;
-
-/**
- * The current results of each test, newest first. Results that are cancelled, void, implausible or about
- * somebody else are left out.
- */
-export function newestResults(
-  context: RecordContext,
-  isMeant: (resource: Resource) => boolean,
-): { resource: Resource; display: ResourceDisplay }[] {
-  // A focus that is only a text, such as "Donor", is more likely a person than one that refers to an entry.
-  const isApart = (resource: Resource): boolean =>
-    !context.isStored &&
-    unknownFocus(resource, context) !== undefined &&
-    objectsOf(resource['focus']).every((one) => 'reference' in one);
-  const results = context.resources
-    .filter(
-      (resource) => isMeant(resource) && (otherSubject(resource, context) === null || isApart(resource)),
-    )
-    .map((resource) => shownResult(resource, context))
-    .filter(isUsable);
-  const tests = Map.groupBy(
-    results,
-    ({ resource }) =>
-      testKey(resource, context) + (isApart(resource) ? JSON.stringify(resource['focus']) : ''),
-  );
-  const times = new Map(
-    [...tests.values()]
-      .map((test) => currentResults(test, context))
-      .flatMap((current) => current.map((one) => [one, listedAtMs(one, current, context)] as const)),
-  );
-  // Results with the same time stay in record order.
-  const kept = results.filter((result) => times.has(result));
-  // Remove duplicates, since the same result may have come from two sources.
-  const distinct = new Map(kept.map((result) => [JSON.stringify(withoutRangeNotes(result.display)), result]));
-  return [...distinct.values()]
-    .toSorted((a, b) => (times.get(b) ?? 0) - (times.get(a) ?? 0) || 0)
-    .map(({ resource, display }) => ({ resource, display }));
-}
-
-/**
- * The newest `max` results of each test, with those of the same time and the test's other current ones. Results that
- * `newestResults` leaves out are counted apart, so that they displace none of the patient's.
- * @param hasUndone whether withdrawn, cancelled and awaited results are wanted too
- */
-export function lastResults(
-  resources: readonly Resource[],
-  context: RecordContext,
-  { max, hasUndone }: { readonly max: number; readonly hasUndone: boolean },
-): Resource[] {
-  const results = resources
-    .map((resource) => shownResult(resource, context))
-    .filter(({ display }) => hasUndone || !['void', 'not-done', 'planned'].includes(display.standing))
-    .toSorted((a, b) => b.fromMs - a.fromMs || 0);
-  const tests = Map.groupBy(results, (one) =>
-    JSON.stringify([testKey(one.resource, context), isUsable(one), one.display.about]),
-  );
-  const firstWithTies = (sorted: readonly ShownResult[]): ShownResult[] =>
-    sorted.filter(({ fromMs }) => fromMs >= (sorted[max - 1]?.fromMs ?? -Infinity));
-  return [...tests.values()]
-    .flatMap((test) => [
-      ...new Set([
-        ...firstWithTies(test),
-        ...firstWithTies(test.filter(({ resource }) => !isSelfReported(resource))),
-        ...currentResults(test, context),
-      ]),
-    ])
-    .map(({ resource }) => resource);
 }

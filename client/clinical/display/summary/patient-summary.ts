@@ -30,7 +30,7 @@ import {
   renderPhraseInline,
   type Phrase,
 } from '../../wording/phrase.ts';
-import { newestResults } from '../measurements/newest-results.ts';
+import { newestResults } from '../measurements/summary-results.ts';
 import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
 
 /** A section of an International Patient Summary. */

@@ -1,0 +1,108 @@
+/** Chooses the whole resources that a summary and `$lastn` show for a chart's results. */
+import type { RecordContext } from '../../meaning/record-context.ts';
+import { isSelfReported } from '../../meaning/self-reported.ts';
+import { testIdentity } from '../../meaning/test-identity.ts';
+import { objectsOf, type Resource } from '../../resource.ts';
+import { isEmptyPhrase } from '../../wording/phrase.ts';
+import { displayResource } from '../display-resource.ts';
+import { withoutRangeNotes } from '../line.ts';
+import { otherSubject, unknownFocus } from '../other-subject.ts';
+import type { ResourceDisplay } from '../types.ts';
+import { currentResults, datedResult, listedAtMs, type FlaggedResult } from './newest-results.ts';
+
+const isEmptyReport = (resource: Resource, { value, parts }: ResourceDisplay): boolean =>
+  resource.resourceType === 'DiagnosticReport' &&
+  resource['presentedForm'] === undefined &&
+  isEmptyPhrase(value) &&
+  parts.length === 0;
+
+interface ShownResult extends FlaggedResult {
+  readonly display: ResourceDisplay;
+}
+
+function shownResult(resource: Resource, context: RecordContext): ShownResult {
+  const display = displayResource(resource, context);
+  const hasFailedPart =
+    isEmptyReport(resource, display) ||
+    objectsOf(resource['component']).some((part) => 'dataAbsentReason' in part);
+  return {
+    ...datedResult(resource, display.time?.start ?? display.time?.end),
+    ...(hasFailedPart && { hasFailedPart }),
+    flags: display.flags,
+    display,
+  };
+}
+
+const isUsable = ({ display }: ShownResult): boolean =>
+  display.standing === 'current' && display.isSafe && display.isBelieved;
+
+const testKey = (resource: Resource, context: RecordContext): string =>
+  resource.resourceType + testIdentity(resource, resource, context).key;
+
+/**
+ * The current results of each test, newest first. Results that are cancelled, void, implausible or about
+ * somebody else are left out.
+ */
+export function newestResults(
+  context: RecordContext,
+  isMeant: (resource: Resource) => boolean,
+): { resource: Resource; display: ResourceDisplay }[] {
+  // A focus that is only a text, such as "Donor", is more likely a person than one that refers to an entry.
+  const isApart = (resource: Resource): boolean =>
+    !context.isStored &&
+    unknownFocus(resource, context) !== undefined &&
+    objectsOf(resource['focus']).every((one) => 'reference' in one);
+  const results = context.resources
+    .filter(
+      (resource) => isMeant(resource) && (otherSubject(resource, context) === null || isApart(resource)),
+    )
+    .map((resource) => shownResult(resource, context))
+    .filter(isUsable);
+  const tests = Map.groupBy(
+    results,
+    ({ resource }) =>
+      testKey(resource, context) + (isApart(resource) ? JSON.stringify(resource['focus']) : ''),
+  );
+  const times = new Map(
+    [...tests.values()]
+      .map((test) => currentResults(test, context))
+      .flatMap((current) => current.map((one) => [one, listedAtMs(one, current, context)] as const)),
+  );
+  // Results with the same time stay in record order.
+  const kept = results.filter((result) => times.has(result));
+  // Remove duplicates, since the same result may have come from two sources.
+  const distinct = new Map(kept.map((result) => [JSON.stringify(withoutRangeNotes(result.display)), result]));
+  return [...distinct.values()]
+    .toSorted((a, b) => (times.get(b) ?? 0) - (times.get(a) ?? 0) || 0)
+    .map(({ resource, display }) => ({ resource, display }));
+}
+
+/**
+ * The newest `max` results of each test, with those of the same time and the test's other current ones. Results that
+ * `newestResults` leaves out are counted apart, so that they displace none of the patient's.
+ * @param hasUndone whether withdrawn, cancelled and awaited results are wanted too
+ */
+export function lastResults(
+  resources: readonly Resource[],
+  context: RecordContext,
+  { max, hasUndone }: { readonly max: number; readonly hasUndone: boolean },
+): Resource[] {
+  const results = resources
+    .map((resource) => shownResult(resource, context))
+    .filter(({ display }) => hasUndone || !['void', 'not-done', 'planned'].includes(display.standing))
+    .toSorted((a, b) => b.fromMs - a.fromMs || 0);
+  const tests = Map.groupBy(results, (one) =>
+    JSON.stringify([testKey(one.resource, context), isUsable(one), one.display.about]),
+  );
+  const firstWithTies = (sorted: readonly ShownResult[]): ShownResult[] =>
+    sorted.filter(({ fromMs }) => fromMs >= (sorted[max - 1]?.fromMs ?? -Infinity));
+  return [...tests.values()]
+    .flatMap((test) => [
+      ...new Set([
+        ...firstWithTies(test),
+        ...firstWithTies(test.filter(({ resource }) => !isSelfReported(resource))),
+        ...currentResults(test, context),
+      ]),
+    ])
+    .map(({ resource }) => resource);
+}
