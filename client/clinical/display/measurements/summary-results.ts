@@ -1,12 +1,15 @@
 /** Chooses the whole resources that a summary and `$lastn` show for a chart's results. */
+import { categoryOf } from '../../category.ts';
+import { vitalSignOfPart } from '../../measurement/flags.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { isSelfReported } from '../../meaning/self-reported.ts';
 import { testIdentity } from '../../meaning/test-identity.ts';
-import { objectsOf, type Resource } from '../../resource.ts';
+import { objectsOf, type JsonObject, type Resource } from '../../resource.ts';
 import { isEmptyPhrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
 import { withoutRangeNotes } from '../line.ts';
 import { otherSubject, unknownFocus } from '../other-subject.ts';
+import { resultOf } from '../resources/observation.ts';
 import type { ResourceDisplay } from '../types.ts';
 import { currentResults, datedResult, listedAtMs, type FlaggedResult } from './newest-results.ts';
 
@@ -39,6 +42,41 @@ const isUsable = ({ display }: ShownResult): boolean =>
 const testKey = (resource: Resource, context: RecordContext): string =>
   resource.resourceType + testIdentity(resource, resource, context).key;
 
+const hasValue = (part: JsonObject): boolean => !isEmptyPhrase(resultOf(part, 'en'));
+
+/** The values in a resource: its own, its components' and those of the results that it contains. */
+function valuesIn(owner: Resource): { resource: Resource; part: JsonObject }[] {
+  const inside = objectsOf(owner['contained']) as Resource[];
+  return [owner, ...inside]
+    .filter(({ resourceType }) => resourceType === 'Observation')
+    .flatMap((resource) => {
+      // The components beside a value are its details, and so are a position or a cuff size.
+      if (hasValue(resource)) return { resource, part: resource };
+      const isVital = categoryOf(resource) === 'vital-signs';
+      return objectsOf(resource['component'])
+        .filter((part) => hasValue(part) && (!isVital || vitalSignOfPart(part) !== undefined))
+        .map((part) => ({ resource, part }));
+    });
+}
+
+/** The panels and reports that hold a test's current result. A later one of their name may have other tests. */
+function currentPanels(results: readonly ShownResult[], context: RecordContext): Set<ShownResult> {
+  const values = results.flatMap((owner) =>
+    valuesIn(owner.resource).map((value) => ({ ...value, owner, fromMs: owner.fromMs, toMs: owner.toMs })),
+  );
+  const isInside = ({ part, owner }: (typeof values)[number]): boolean => part !== owner.resource;
+  if (!values.some(isInside)) return new Set();
+  const tests = Map.groupBy(values, ({ part, resource, owner }) =>
+    JSON.stringify([testIdentity(part, resource, context).key, owner.display.about]),
+  );
+  return new Set(
+    [...tests.values()]
+      .flatMap((test) => currentResults(test, context))
+      .filter(isInside)
+      .map(({ owner }) => owner),
+  );
+}
+
 /**
  * The current results of each test, newest first. Results that are cancelled, void, implausible or about
  * somebody else are left out.
@@ -68,6 +106,7 @@ export function newestResults(
       .map((test) => currentResults(test, context))
       .flatMap((current) => current.map((one) => [one, listedAtMs(one, current, context)] as const)),
   );
+  for (const panel of currentPanels(results, context)) if (!times.has(panel)) times.set(panel, panel.fromMs);
   // Results with the same time stay in record order.
   const kept = results.filter((result) => times.has(result));
   // Remove duplicates, since the same result may have come from two sources.
@@ -94,6 +133,7 @@ export function lastResults(
   const tests = Map.groupBy(results, (one) =>
     JSON.stringify([testKey(one.resource, context), isUsable(one), one.display.about]),
   );
+  const panels = currentPanels(results.filter(isUsable), context);
   const firstWithTies = (sorted: readonly ShownResult[]): ShownResult[] =>
     sorted.filter(({ fromMs }) => fromMs >= (sorted[max - 1]?.fromMs ?? -Infinity));
   return [...tests.values()]
@@ -102,6 +142,7 @@ export function lastResults(
         ...firstWithTies(test),
         ...firstWithTies(test.filter(({ resource }) => !isSelfReported(resource))),
         ...currentResults(test, context),
+        ...test.filter((one) => panels.has(one)),
       ]),
     ])
     .map(({ resource }) => resource);
