@@ -13,11 +13,18 @@ import { resultOf } from '../resources/observation.ts';
 import type { ResourceDisplay } from '../types.ts';
 import { currentResults, datedResult, listedAtMs, type FlaggedResult } from './newest-results.ts';
 
+const hasValue = (part: JsonObject): boolean => !isEmptyPhrase(resultOf(part, 'en'));
+
 const isEmptyReport = (resource: Resource, { value, parts }: ResourceDisplay): boolean =>
   resource.resourceType === 'DiagnosticReport' &&
   resource['presentedForm'] === undefined &&
   isEmptyPhrase(value) &&
   parts.length === 0;
+
+const isEmptyObservation = (resource: Resource): boolean =>
+  resource.resourceType === 'Observation' &&
+  resource['hasMember'] === undefined &&
+  ![resource, ...objectsOf(resource['component'])].some(hasValue);
 
 interface ShownResult extends FlaggedResult {
   readonly display: ResourceDisplay;
@@ -27,6 +34,7 @@ function shownResult(resource: Resource, context: RecordContext): ShownResult {
   const display = displayResource(resource, context);
   const hasFailedPart =
     isEmptyReport(resource, display) ||
+    isEmptyObservation(resource) ||
     objectsOf(resource['component']).some((part) => 'dataAbsentReason' in part);
   return {
     ...datedResult(resource, display.time?.start ?? display.time?.end),
@@ -41,8 +49,6 @@ const isUsable = ({ display }: ShownResult): boolean =>
 
 const testKey = (resource: Resource, context: RecordContext): string =>
   resource.resourceType + testIdentity(resource, resource, context).key;
-
-const hasValue = (part: JsonObject): boolean => !isEmptyPhrase(resultOf(part, 'en'));
 
 /** The values in a resource: its own, its components' and those of the results that it contains. */
 function valuesIn(owner: Resource): { resource: Resource; part: JsonObject }[] {

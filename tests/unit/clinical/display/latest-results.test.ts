@@ -73,3 +73,8 @@ describe('an earlier panel', () => {
     ['goes if only a detail was not repeated', [pressure(150, 90, SITTING), pressure(120, 80)], '1'],
   ])('%s', (_, results, expected) => expect(shown(...results)).toBe(expected));
 });
+
+it.each([
+  ['a unit without a number', [potassium(6.8), potassium()]],
+  ['a pressure without numbers', [pressure(210, 120), pressure()]],
+])('%s does not replace the last value', (_, results) => expect(shown(...results)).toBe('0 1'));
