@@ -1,10 +1,11 @@
 /** Chooses the whole resources that a summary and `$lastn` show for a chart's results. */
-import { categoryOf } from '../../category.ts';
+import { categoryOf, isLabResult } from '../../category.ts';
+import { ucumOf } from '../../codes/units.ts';
 import { vitalSignOfPart } from '../../measurement/flags.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { isSelfReported } from '../../meaning/self-reported.ts';
 import { testIdentity } from '../../meaning/test-identity.ts';
-import { objectsOf, type JsonObject, type Resource } from '../../resource.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import { isEmptyPhrase } from '../../wording/phrase.ts';
 import { displayResource } from '../display-resource.ts';
 import { withoutRangeNotes } from '../line.ts';
@@ -49,6 +50,20 @@ const isUsable = ({ display }: ShownResult): boolean =>
 
 const testKey = (resource: Resource, context: RecordContext): string =>
   resource.resourceType + testIdentity(resource, resource, context).key;
+
+/**
+ * Splits a laboratory's test that only its name identifies, such as a count of cells and their percentage. As in a chart,
+ * words go with the newest number.
+ */
+function splitByUnit(test: ShownResult[], context: RecordContext): ShownResult[][] {
+  const unitOf = ({ resource: { valueQuantity } }: ShownResult): string =>
+    ucumOf(textOf(at(valueQuantity, 'code') ?? at(valueQuantity, 'unit')) ?? '');
+  const lead = test.toSorted((a, b) => b.fromMs - a.fromMs || 0).find(unitOf);
+  if (lead === undefined || !isLabResult(lead.resource)) return [test];
+  const { analyte, loinc } = testIdentity(lead.resource, lead.resource, context);
+  if ((analyte ?? loinc) !== undefined) return [test];
+  return [...Map.groupBy(test, (one) => unitOf(one) || unitOf(lead)).values()];
+}
 
 /** The values in a resource: its own, its components' and those of the results that it contains. */
 function valuesIn(owner: Resource): { resource: Resource; part: JsonObject }[] {
@@ -109,6 +124,7 @@ export function newestResults(
   );
   const times = new Map(
     [...tests.values()]
+      .flatMap((test) => splitByUnit(test, context))
       .map((test) => currentResults(test, context))
       .flatMap((current) => current.map((one) => [one, listedAtMs(one, current, context)] as const)),
   );
@@ -143,6 +159,7 @@ export function lastResults(
   const firstWithTies = (sorted: readonly ShownResult[]): ShownResult[] =>
     sorted.filter(({ fromMs }) => fromMs >= (sorted[max - 1]?.fromMs ?? -Infinity));
   return [...tests.values()]
+    .flatMap((test) => splitByUnit(test, context))
     .flatMap((test) => [
       ...new Set([
         ...firstWithTies(test),

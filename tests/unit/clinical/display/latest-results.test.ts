@@ -78,3 +78,11 @@ it.each([
   ['a unit without a number', [potassium(6.8), potassium()]],
   ['a pressure without numbers', [pressure(210, 120), pressure()]],
 ])('%s does not replace the last value', (_, results) => expect(shown(...results)).toBe('0 1'));
+
+it.each([
+  ['%', '0 1'],
+  ['10^9/L', '1'],
+])('a count is replaced by a result of its name only in its unit: %s', (unit, expected) => {
+  const cells = (value: number, of: string) => ({ ...named('Blasts'), ...amount(value, of) });
+  expect(shown(cells(12, '10^9/L'), cells(2, unit))).toBe(expected);
+});
