@@ -8,6 +8,7 @@ import { conceptName } from '../../datatypes/codeable-concept.ts';
 import { notesPhrase } from '../../datatypes/value.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { resultsOf } from '../../meaning/specimen.ts';
+import { interpretationFindings } from '../../measurement/flags.ts';
 import { interpretObservation } from '../../measurement/interpret.ts';
 import { objectsOf, type JsonObject, type Resource } from '../../resource.ts';
 import { resultOf } from '../resources/observation.ts';
@@ -43,7 +44,9 @@ function wordedParts(result: JsonObject, context: RecordContext): JsonObject[] {
   if (result['resourceType'] === 'DiagnosticReport')
     return (result['conclusion'] ?? result['conclusionCode']) === undefined ? [] : [result];
   const texts = [result, ...objectsOf(result['component'])].filter(
-    (one) => (one['valueString'] ?? one['valueCodeableConcept'] ?? one['valueBoolean']) !== undefined,
+    (one) =>
+      (one['valueString'] ?? one['valueCodeableConcept'] ?? one['valueBoolean']) !== undefined ||
+      interpretationFindings(one, 'en').length > 0,
   );
   if (texts.length === 0) return [];
   // A number may have been sent as a text.

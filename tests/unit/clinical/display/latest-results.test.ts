@@ -86,3 +86,8 @@ it.each([
   const cells = (value: number, of: string) => ({ ...named('Blasts'), ...amount(value, of) });
   expect(shown(cells(12, '10^9/L'), cells(2, unit))).toBe(expected);
 });
+
+it('a negative culture does not replace a positive one if only their interpretations say so', () => {
+  const culture = (code: string) => ({ ...coded('600-7'), interpretation: [{ coding: [{ code }] }] });
+  expect(shown(culture('POS'), culture('NEG'))).toBe('0 1');
+});
