@@ -106,9 +106,15 @@ export function news2Sets<T extends News2Entry>(entries: readonly T[]): T[][] {
     (one) => one.timeMs,
   )) {
     const last = sets.at(-1) ?? [];
-    const outdated = last.findLast((one) => timeMs - one.timeMs > SET_MS || repeatsParameter([one], same));
-    if (outdated === undefined) sets.pop();
-    sets.push([...last.filter((one) => one.timeMs > (outdated?.timeMs ?? -Infinity)), ...same]);
+    // A repeated parameter begins a new round, unless it comes with one that this round lacks, as an oximeter's pulse does.
+    const isSameRound = parametersOf(same).some((parameter) => !parametersOf(last).includes(parameter));
+    const isRepeated = (one: T): boolean => repeatsParameter([one], same);
+    const outdated = last.findLast(
+      (one) => timeMs - one.timeMs > SET_MS || (!isSameRound && isRepeated(one)),
+    );
+    const kept = last.filter((one) => one.timeMs > (outdated?.timeMs ?? -Infinity) && !isRepeated(one));
+    if (kept.length === last.length) sets.pop();
+    sets.push([...kept, ...same]);
   }
   return sets.filter((set) => new Set(parametersOf(set)).size > 1);
 }

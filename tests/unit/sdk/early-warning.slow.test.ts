@@ -235,6 +235,28 @@ describe('NEWS2', () => {
     expect(await urgent()).toEqual([atLeast(6)]);
   });
 
+  it.each(['together', 'singly'])(
+    'adds up a cuff’s values and an oximeter’s, each with a pulse, that are sent %s',
+    async (how) => {
+      const { taken, write, urgent } = await practice();
+      const resources = [
+        measureBloodPressure({ value: 95 }, { value: 60 }, taken(60_000)),
+        measure(HEART_RATE, { value: 100 }, taken(60_000)),
+        measure(HEART_RATE, { value: 101 }, taken()),
+        measure(OXYGEN_SATURATION, { value: 93 }, taken()),
+      ];
+      for (const some of how === 'together' ? [resources] : resources.map((one) => [one])) await write(some);
+      expect(await urgent()).toEqual([atLeast(5)]);
+    },
+  );
+
+  it('adds up two rounds whose values are sent in turns', async () => {
+    const { set, write, urgent } = await practice();
+    const [earlier, later] = [set({ agoMs: HOUR_MS }), set({ pulse: 80 })];
+    for (const one of [0, 1, 2].flatMap((i) => [earlier[i]!, later[i]!])) await write([one]);
+    expect(await urgent()).toEqual([atLeast(6)]);
+  });
+
   it('follows a corrected value', async () => {
     const { alice, patient, set, write, urgent, row } = await practice();
     const [pulse] = await write(set());
