@@ -257,6 +257,24 @@ describe('NEWS2', () => {
     expect(await urgent()).toEqual([atLeast(6)]);
   });
 
+  it('adds up a set across a correction', async () => {
+    const { alice, patient, set, taken, write, urgent } = await practice();
+    const [, , warm] = await write([...set().slice(0, 2), measure(TEMPERATURE, { value: 37 }, taken())]);
+    await alice.chart({ patient }).update(warm!, measure(TEMPERATURE, { value: 37.2 }, taken()));
+    await write(set().slice(2, 3));
+    expect(await urgent()).toEqual([atLeast(6)]);
+  });
+
+  it.each([
+    ['corrected', 'amended', [atLeast(6)]],
+    ['withdrawn', 'entered-in-error', []],
+  ])('judges a set again after one of its values is %s', async (_, status, expected) => {
+    const { alice, patient, set, taken, write, urgent } = await practice();
+    const [, , breathing] = await write([...set().slice(0, 2), measure(RESPIRATION, { value: 14 }, taken())]);
+    await alice.chart({ patient }).update(breathing!, { ...set()[2]!, status });
+    expect(await urgent()).toEqual(expected);
+  });
+
   it('follows a corrected value', async () => {
     const { alice, patient, set, write, urgent, row } = await practice();
     const [pulse] = await write(set());
