@@ -4,6 +4,7 @@ import { errorFor } from '#node/api';
 import { uniqueBy } from '../../network/collections.ts';
 import { hidesEntry } from '../../records/marks/marks.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
+import { currentRecords } from '../../records/store/versions.ts';
 import { LineFinder } from './line-finder.ts';
 import { idOf, resourceOf, type Related, type RelatedRecords } from './related-records.ts';
 
@@ -94,12 +95,23 @@ export class LineChange {
           returning.delete(one);
     }
     const documents = [...returning];
+    const renamed = await this.#renamed(records);
+    const heirs = currentRecords(renamed).filter((one) => this.#isHidden(one));
     return {
       documents,
       kept: all.filter((one) => !returning.has(one)),
-      taken: [],
-      released: [...records, ...recordsOf(documents)].filter((one) => this.#isTaken(one)),
+      taken: heirs.filter((one) => !this.#isTaken(one)),
+      released: [...records, ...recordsOf(documents), ...renamed].filter(
+        (one) => this.#isTaken(one) && !heirs.includes(one),
+      ),
     };
+  }
+
+  /** All versions of the entries that began the line of these records and have left it. They keep only their new line. */
+  async #renamed(records: readonly OpenedRecord[]): Promise<OpenedRecord[]> {
+    const ids = new Set(records.map(idOf));
+    const isFormer = (one: OpenedRecord): boolean => this.#isTaken(one) && !ids.has(idOf(one));
+    return await this.#related.withVersions((await this.#lines.repeats(records, isFormer)).filter(isFormer));
   }
 
   /** Whether a document lists a record that stays withheld, or a medicine whose stop does. */

@@ -16,17 +16,21 @@ export class LineFinder {
     this.#unstored = unstored;
   }
 
-  /** The current versions of all entries on the lines of these, and the earlier ones there that are wanted too. */
+  /**
+   * The current versions of all entries on the lines of these, and the earlier ones there that are wanted too.
+   * @param naming versions among `entries` whose lines count even if they have been replaced
+   */
   async repeats(
     entries: readonly OpenedRecord[],
     isWanted: (version: OpenedRecord) => boolean = () => false,
+    naming: readonly OpenedRecord[] = [],
   ): Promise<OpenedRecord[]> {
     const types = entries.map(resourceOf).flatMap(lineTypesOf);
     if (types.length === 0) return [];
     const all = uniqueBy([...entries, ...(await this.#ofTypes(types))], idOf);
     const [current, context, ids] = [currentRecords(all), contextOf(all), new Set(entries.map(idOf))];
     const keysOf = (record: OpenedRecord): string[] => lineKeysOf(resourceOf(record), context);
-    const keys = new Set(current.filter((one) => ids.has(idOf(one))).flatMap(keysOf));
+    const keys = new Set([...current.filter((one) => ids.has(idOf(one))), ...naming].flatMap(keysOf));
     return uniqueBy([...current, ...all.filter(isWanted)], idOf).filter((one) =>
       keysOf(one).some((key) => keys.has(key)),
     );

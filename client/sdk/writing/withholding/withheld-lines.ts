@@ -9,6 +9,7 @@ import { readLineRoots, setLineMarks } from '../../records/marks/line-marks.ts';
 import { hidesEntry } from '../../records/marks/marks.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import { originalOf } from '../../records/store/refiled.ts';
+import { currentRecords } from '../../records/store/versions.ts';
 import { isText } from './line-change.ts';
 import { LineFinder } from './line-finder.ts';
 import { areVersions, idOf, RelatedRecords, resourceOf } from './related-records.ts';
@@ -91,6 +92,15 @@ export async function passOnLines(
 const isOnlyOnLine = (one: OpenedRecord): boolean =>
   !isText(one) && withholdingOf(resourceOf(one)) !== 'restricted';
 
+/** The versions that were current when their line was withheld. A name that had been corrected by then starts no line. */
+function namingVersions(versions: readonly OpenedRecord[], roots: ReadonlySet<string>): OpenedRecord[] {
+  const asThen = (one: OpenedRecord): OpenedRecord =>
+    one.hit.amendedBy && !roots.has(toHex(one.hit.amendedBy))
+      ? { ...one, hit: { ...one.hit, amendedBy: null } }
+      : one;
+  return currentRecords(versions.filter((one) => roots.has(idOf(one))).map(asThen));
+}
+
 /** @returns the versions of the roots, those and their repeats, and the repeats that a person has allowed */
 async function findOnLines(
   related: RelatedRecords,
@@ -101,7 +111,7 @@ async function findOnLines(
   const { all } = related.marks;
   const chosen = (await related.withVersions(await related.open((id) => roots.has(id)))).filter(follows);
   const isLifted = (one: OpenedRecord): boolean => all.get(idOf(one)) === 'lifted';
-  const onLine = await lines.repeats(chosen, isLifted);
+  const onLine = await lines.repeats(chosen, isLifted, namingVersions(chosen, roots));
   // A repeat that a person has allowed stays shared in its later versions.
   const allowed = await related.withVersions(onLine.filter(isLifted));
   const isAllowed = (one: OpenedRecord): boolean =>

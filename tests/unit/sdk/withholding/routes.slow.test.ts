@@ -85,6 +85,29 @@ describe('a withheld line', () => {
     expect(await words(shared)).toBe('zqother zqsecond zqthird');
   });
 
+  it.each([
+    ['renamed', course('Lithium', 'zqchanged')],
+    ['withdrawn without its name', { resourceType: 'MedicationStatement', status: 'entered-in-error' }],
+  ])('keeps its name after its first entry is %s, until it is lifted', async (how, changed) => {
+    using scene = await openScene();
+    const { own, doctors } = scene;
+    const { shared } = await scene.share();
+    const mistaken = await doctors.create(course('Ramipril', 'zqmistake'));
+    const first = await doctors.update(mistaken, course('Sertraline', 'zqfirst'));
+    await own.withhold(first, LINE);
+    await doctors.update(first, changed);
+    const second = await doctors.create(course('Sertraline', 'zqsecond'));
+    await doctors.create(course('Ramipril', 'zqother'));
+    expect(await words(shared)).toBe('zqother');
+    await own.stopWithholding(second, LINE);
+    expect(await areWithheld(doctors, 'Sertraline', 'Ramipril', 'Lithium')).toEqual([
+      false,
+      false,
+      how === 'renamed',
+    ]);
+    expect(await words(shared)).toBe('zqother zqsecond');
+  });
+
   async function withholdSome(chart: Chart): Promise<void> {
     const first = await chart.create(medicine('zqsertraline'));
     await chart.withhold(first, LINE);
