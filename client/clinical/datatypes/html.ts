@@ -98,7 +98,7 @@ class HtmlReader {
         ? 'paragraph'
         : tag === 'img' && this.#marksPictures
           ? 'renderMultiMedia'
-          : css.isRaised && tag === 'span'
+          : css.isRaised && (tag === 'span' || tag === 'font')
             ? 'sup'
             : (LIST_ELEMENTS.get(tag) ?? tag);
     const font = css.font ?? face ?? this.#elements.at(-1)?.font;

@@ -108,6 +108,7 @@ describe('the reader of markup', () => {
       '<style>.a{font-family:Symbol}span{font-family:Arial}.b{vertical-align:super}</style>50 <span class=a>m</span>g, 10<span class=b>9</span>',
       ['50 µg, 10^9'],
     ],
+    ['10<font style="vertical-align:super">3</font>/µl', ['10^3/µl']],
     [
       '<style>@font-face{font-family:Symbol}.a{font-family:Symbol}.a:before{display:block}</style>5 <span class=a style="font-family:Arial">mg</span>',
       ['5 mg'],
