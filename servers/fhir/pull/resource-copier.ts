@@ -4,6 +4,7 @@
  * source, the source id and the patient.
  */
 import { hash } from 'node:crypto';
+import { DAY_MS } from '#base';
 import {
   at,
   isObject,
@@ -28,6 +29,8 @@ import { PullError, type RemoteServer } from './remote-server.ts';
 
 const BATCH_ENTRIES_MAX = 64;
 const BATCH_BYTES_MAX = 4 * 1024 * 1024;
+/** After this, a patient who cannot be compared is lost, until a full export matches her again. */
+const HELD_BACK_MS_MAX = 7 * DAY_MS;
 /** The digest of a copy that exists, but may differ from the source. */
 const STALE = 'stale';
 
@@ -188,7 +191,8 @@ export class ResourceCopier {
     } catch (error) {
       if (!(error instanceof IncompleteMatchError)) throw error;
       // Only a known patient makes the next run ask again, or one unreadable chart would hold back every run.
-      if (linked !== undefined) {
+      const heldMs = Date.now() - Date.parse(state.get('since') ?? '');
+      if (linked !== undefined && heldMs < HELD_BACK_MS_MAX) {
         this.needsRetry = true;
         this.#unconfirmed.add(key);
         return state.report(key, 'lost-patient', `${linked}: our server could not compare every patient`);

@@ -127,6 +127,15 @@ export const clientAssignedId = (resource: Resource): string | undefined =>
 export const withClientAssignedId = (resource: Resource, id: string): Resource =>
   marked({ ...resource, id }, 'chosen-id');
 
+/**
+ * Marks a message so that it answers only what it names, because the server cannot tell a reply from a copy. The update of
+ * a reply that an earlier release stored keeps its answers.
+ */
+export const withRelayNoted = (resource: Resource, before: Resource | undefined): Resource =>
+  resource.resourceType === 'Communication' && (before === undefined || isMarked(before, 'relayed'))
+    ? marked(resource, 'relayed')
+    : resource;
+
 /** Notes the sender's `reportedBoolean`, which the SDK overwrites when it opens an order that a staff account wrote. */
 export function withReportedNoted(resource: Resource): Resource {
   const { reportedBoolean } = resource;

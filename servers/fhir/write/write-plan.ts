@@ -35,6 +35,7 @@ import {
   marked,
   withAliases,
   withClientAssignedId,
+  withRelayNoted,
   withReportedAsSent,
   withReportedNoted,
 } from './meta-tags.ts';
@@ -386,8 +387,7 @@ export class WritePlanner {
         [...aliases].filter((alias) => alias !== undefined).filter((alias) => alias !== patient),
       );
     }
-    // The server cannot tell a reply from the copy of an old message, so readers let it answer only what it names.
-    const relayed = resource.resourceType === 'Communication' ? marked(resource, 'relayed') : resource;
+    const relayed = withRelayNoted(resource, before);
     const identified = isPublic ? withClientAssignedId(relayed, id) : relayed;
     return draft?.method === 'DELETE' ? marked(identified, 'deleted') : identified;
   }

@@ -293,6 +293,21 @@ describe('a patient who was matched before', () => {
     expect(await feed.pull()).toMatchObject({ stored: 1 });
     expect(feed.problems()).toEqual([]);
   });
+
+  it('holds back the period for a week at most, and gets her results with the next full export', async () => {
+    const feed = await openFeed();
+    feed.source.put(feed.there, potassium());
+    feed.isMatchIncomplete = true;
+    pass(8 * DAY_MS);
+    const { since, nextSince } = await feed.pull();
+    expect([nextSince === since, feed.problems()]).toEqual([
+      false,
+      expect.arrayContaining(['Patient/p lost-patient']),
+    ]);
+    feed.isMatchIncomplete = false;
+    pass(7 * DAY_MS);
+    expect(await feed.pull()).toMatchObject({ stored: 1 });
+  });
 });
 
 describe('an export that never ends', () => {
