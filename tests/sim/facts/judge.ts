@@ -172,7 +172,10 @@ export function judge(place: Place, rows: readonly Row[], model: Model): Verdict
     const add = (fault: Fault, row?: Row): number => verdicts.push({ fault, fact, wording, row });
     const isAlerted = live.some(({ list }) => list?.includes('alert'));
     const owesAlert =
-      wording.meaning.isUrgent && isCheckable(wording) && live.some(({ list }) => list === 'review');
+      wording.meaning.isUrgent &&
+      isCheckable(wording) &&
+      model.isNew(wording) &&
+      live.some(({ list }) => list === 'review');
     if (!place.owes(fact, model)) {
       if (live.length > 0 && place.forbids?.(fact, model))
         add(model.isLatest(fact) ? 'noise' : 'not-latest', live[0]);
