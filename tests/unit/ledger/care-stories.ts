@@ -489,6 +489,7 @@ export const CARE_STORIES = {
     s.ok('gp', 'care.open', s.admission('gp', practice, 30, next));
     const home = { ...s.referral(practice), untilMs: null };
     if (chain.rules >= RULES.homeByApproval) {
+      s.ok('gp', 'keyring.start', s.generation('gp'));
       for (const by of ['gp', 'east-admin-1'])
         s.ok(by, 'care.home', { patient, team: practice, card: card(next).id });
     } else {

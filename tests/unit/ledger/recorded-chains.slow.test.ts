@@ -187,14 +187,14 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 2,
   },
   'rules-8-care.chain': {
-    root: 'cc8f8e5f17a1a9903a6ac11cafb66854cc46bb9381d77942dc73918fad02d601',
+    root: 'ec4f599ef6631a08c49cc1d456ceaaf5d3a6766faf6c37736dcc5dd39af8b82e',
     versions: { 8: { from: 1, kinds: 64 } },
     refusals: 118,
   },
   'rules-8-safeguards.chain': {
-    root: '30b61af60b7e306c96f3acc95bc58c0d634d9e99817e78cbe4be070683a5ab63',
+    root: '4fddbd26d812ac9269c12dacb8ce41514cd7c5dbe991d43fdc2b24be256d7153',
     versions: { 7: { from: 1, kinds: 8 }, 8: { from: 57, kinds: 42 } },
-    refusals: 55,
+    refusals: 56,
   },
 };
 

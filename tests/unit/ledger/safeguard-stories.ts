@@ -170,6 +170,12 @@ export const SAFEGUARD_STORIES = {
     s.stands('surgeon', 'team-doctor');
 
     admit(s, 'consultant', teams.ward);
+    s.ok('gp', 'care.open', s.admission('gp', teams.practice));
+    s.ok('consultant', 'care.end', { patient, team: teams.ward, bar: false });
+    s.ok('gp', 'keyring.start', s.generation('gp'));
+    s.ok('consultant', 'care.open', s.admission('consultant', teams.ward));
+    ask('readers-changed', 'consultant', teams.ward);
+    s.ok('consultant', 'keyring.start', s.generation('consultant'));
     for (const by of ['consultant', 'north-admin-1']) ask('ok', by, teams.ward);
     s.stands('consultant', 'home-doctor');
     deepStrictEqual(
