@@ -5,7 +5,7 @@ import { releasedClientOf } from '../../support/released-programs.ts';
 import { DEATH, refused, Scene } from './moves/scene.ts';
 import { MemoryArchive, nameArchive } from './support/archive.ts';
 import { registerAndApprove } from './support/clinic.ts';
-import { approvePending, DAY_MS } from './support/region.ts';
+import { approvePending, createTeam, DAY_MS } from './support/region.ts';
 import { Sensor } from './support/sensor.ts';
 
 let s: Scene;
@@ -248,6 +248,28 @@ it('gives a lead’s archive only what his team can open, until the doctor whom 
     true,
     true,
   ]);
+});
+
+it('keeps a doctor’s entries in her own archive, although another lead has added her to a team with the summary', async () => {
+  const { network, south } = s;
+  const [lead, nurse] = [
+    await registerAndApprove(network, 'pharmacist', 'doctor', 2),
+    await registerAndApprove(network, 'assistant', 'staff', 2),
+  ];
+  const pharmacy = await createTeam(network, 'Pharmacy', 2, [lead, nurse]);
+  await nameArchive(network, south.team, south.team, south.doctor);
+  await nameArchive(network, pharmacy, pharmacy, lead);
+  await lead.teams.addMembers(pharmacy, [south.doctor.keys.id]);
+  const self = await s.register('dispensed', 2);
+  const patient = self.keys.id;
+  await south.admin.care.assign(patient, south.doctor.keys.id);
+  await self.care.acceptAssignment(south.doctor.keys.id);
+  await self.carePeriods.open({ patient, team: pharmacy, scope: 'summary' });
+  await south.doctor.chart({ patient }).create({ resourceType: 'Procedure', code: { text: 'Biopsy' } });
+  const [own, other] = [new MemoryArchive(south.team), new MemoryArchive(pharmacy)];
+  await own.collect(south.doctor);
+  await other.collect(lead);
+  expect([own, other].map((archive) => archive.textOf(patient).includes('Biopsy'))).toEqual([true, false]);
 });
 
 // North leaves, so this is the last test on the shared scene.
