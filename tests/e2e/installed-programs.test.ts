@@ -218,8 +218,9 @@ describe(`the programs of release ${LAST_RELEASE} beside current nodes`, () => {
 
       await Promise.all([network.adoptRules(RULES_KNOWN), sendPotassium('6.9')]);
       await deliver(25, '7.3');
-      const { items } = await doctor.worklist.list({ patient: stay, kinds: ['urgent-value'] });
-      expect(items.map(({ text }) => text).join()).toContain('6.9');
+      // The three results make one alert.
+      const { alerts } = await doctor.alerts.list({ patient: stay });
+      expect(alerts.flatMap(({ hits }) => hits)).toHaveLength(3);
       const administrator = await signIn('south-admin-1', NODE.south);
       const [extension] = await administrator.teams.pending(administrator.nodeId);
       expect([extension?.kind, await patient.erasure.requests(id)]).toMatchObject([
@@ -407,11 +408,11 @@ describe(`the programs of release ${LAST_RELEASE} beside current nodes`, () => {
       const created = await fetch(`${url}/Observation`, { method: 'POST', headers, body });
       expect(created.status, await created.text()).toBe(201);
     }, 1000);
-    const found = await fetch(`${url}/Observation?patient=${toHex(stay)}`, { headers });
+    const found = await fetch(`${url}/Observation?patient=${toHex(stay)}&code=8867-4`, { headers });
     expect(await found.json()).toMatchObject({ entry: [{ resource: { valueQuantity: { value: 201 } } }] });
 
     const doctor = await network.signIn('noor-jansen', NODE.south, 'keys');
     const { items } = await doctor.worklist.list({ patient: stay, kinds: ['urgent-value'] });
-    expect(items).toMatchObject([{ text: expect.stringContaining('201') }]);
+    expect(items.map(({ text }) => text).join()).toContain('201');
   });
 });

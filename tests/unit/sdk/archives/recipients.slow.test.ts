@@ -23,6 +23,7 @@ async function openScene(teams: string[]) {
   const ids = [];
   for (const [archive, scope] of teams.map((one) => one.split(' '))) {
     const team = await createTeam(network, `Team ${network.height}`, 1, [leads[archive], doctor]);
+    await doctor.teams.accept(team);
     if (archive !== 'none') await nameArchive(network, team, offices[archive].archive.id, leads[archive]);
     if (scope) await self.carePeriods.open({ patient, team, scope });
     ids.push(team);

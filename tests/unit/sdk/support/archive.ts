@@ -108,6 +108,7 @@ export async function openHospital() {
     const [lead, doctor] = [await join('doctor'), await join('doctor')];
     const [nurse, feed] = [await join('staff'), await join('staff')];
     const team = await createTeam(network, `Ward ${count}`, 1, [lead, doctor]);
+    for (const { id } of await doctor.teams.invitations()) await doctor.teams.accept(id);
     await lead.teams.addMembers(team, [nurse.keys.id], { job: 'clinician' });
     await lead.teams.addMembers(team, [feed.keys.id], { job: 'program' });
     if (archive) await nameArchive(network, team, archive.id, lead);
