@@ -354,21 +354,30 @@ const measuredBy = (heading: string, ...cells: string[]): string =>
   [`Date,Pulse,${heading}`, ...cells.map((cell, i) => `2024-03-1${i},6${i},${cell}`)].join('|');
 
 it.each([
-  ...['Paolo report', 'Export Paolo 2024', 'Omron export Bianchi'].map((title) => [
+  ...['Paolo report', 'Export Paolo 2024', 'Omron export Bianchi', 'J. Abbott', 'Braun, H.'].map((title) => [
     true,
     `${title}|${PULSES}`,
   ]),
   ...['Maria Rossi report', 'Omron export', 'SmartBP report', 'Pulse report', 'Riverside Clinic report'].map(
     (title) => [false, `${title}|${PULSES}`],
   ),
-  ...['Paolo’s iPhone', 'Paolo Bianchi', 'Paolo', 'Apple Watch Paolo’s', 'Paolo Garmin'].flatMap((cell) => [
+  ...[
+    'Paolo’s iPhone',
+    'Paolo Bianchi',
+    'Paolo',
+    'Apple Watch Paolo’s',
+    'Paolo Garmin',
+    'Fitbit Paolo',
+    'John Abbott',
+    'Apple Watch von Paolo',
+    'PAOLO',
+  ].flatMap((cell) => [
     [true, measuredBy('Device', cell)],
     [true, measuredBy('sourceName', 'iPhone', cell)],
   ]),
-  ...['Apple Watch', 'Omron Evolv', 'FreeStyle Libre 3', 'manual', 'Manual', 'BM57'].map((cell) => [
-    false,
-    measuredBy('Source', cell, 'iPhone'),
-  ]),
+  ...['Apple Watch', 'Omron Evolv', 'FreeStyle Libre 3', 'manual', 'Manual', 'Automatic', 'BM57'].map(
+    (cell) => [false, measuredBy('Source', cell, 'iPhone')],
+  ),
   [true, measuredBy('Tag', 'P1', 'P2', 'P1', 'P2')],
   [true, measuredBy('Key', '1', '2', '1', '2')],
   [true, measuredBy('id', '1503960366', '1503960366', '1927972279', '1927972279')],
