@@ -68,6 +68,7 @@ it('moves her only to the institution of her home team, at the request of her ow
   await refused('own-case', ask(south, stay, south));
 
   // The accepted risk in docs/security/CARE.md: with a second member, the copied card is now enough.
+  await south.doctor.carePeriods.setHomeTeam({ ...stay, team: south.team });
   await ask(west, stay, south);
   await south.admin.people.receive(stay.patient);
 });
@@ -184,7 +185,7 @@ it("ends a thief's request when the account is recovered", async () => {
   await refused('move-unknown', south.admin.people.receive(keys.id));
 });
 
-it('counts a ward as unable to move unless a guardian has her keys, and moves her once he steps down', async () => {
+it('counts a ward as unable to move unless a guardian has her keys, and lets members move her instead', async () => {
   const scene = await Scene.open();
   const { north, east, west } = scene;
   const [mother, nephew] = [await scene.register('mother', 1), await scene.register('nephew', 1)];
@@ -205,8 +206,6 @@ it('counts a ward as unable to move unless a guardian has her keys, and moves he
   await mother.people.move({ patient: child.patient, home: east.id });
   await refused('not-a-reader', nephew.people.move({ patient, home: east.id }));
   await east.doctor.carePeriods.admit({ card, team: east.team });
-  await refused('not-permitted', ask(west, aunt, east));
-  await nephew.guardians.end(patient, nephew.keys.id);
   await ask(west, aunt, east);
   expect(await east.admin.people.accept(patient, { profile })).toMatchObject({ isFindable: true });
 });
