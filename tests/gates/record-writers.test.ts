@@ -31,7 +31,7 @@ const WRITERS: Readonly<Record<string, string>> = {
   'records/store/resources.ts': 'own',
   'records/store/restate.ts': 'flagged',
   'records/store/withdrawal.ts': 'own+flagged',
-  'teamwork/cards.ts': 'own',
+  'teamwork/teams/enrolment.ts': 'own',
   'teamwork/merge/carry-care.ts': 'merge',
   'teamwork/merge/copy-record.ts': 'merge',
   'teamwork/merge/writer.ts': 'merge merge merge',

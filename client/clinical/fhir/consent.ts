@@ -1,7 +1,9 @@
 import { monthsBetween } from '../clinical-month.ts';
 import { at, objectsOf, textOf, type Resource } from '../resource.ts';
 import { toBase64 } from './attachment.ts';
-import { encodeResource, type Authored } from './encode-resource.ts';
+import { encodeAs } from './encode-as.ts';
+import type { Authored } from './encode-resource.ts';
+import { consentSchema } from './schemas/consent-audit.ts';
 
 const PURPOSES: Readonly<Record<string, string>> = {
   TREAT: 'treatment',
@@ -136,7 +138,7 @@ const recordOf = (grant: string, resource: Uint8Array): ConsentRecord => ({
  * up to release 0.3.0.
  */
 export const consentRecord = (facts: GrantFacts, nowMs: number): ConsentRecord =>
-  recordOf(facts.grant, encodeResource(consentOf(facts, nowMs)));
+  recordOf(facts.grant, encodeAs(consentSchema, consentOf(facts, nowMs)));
 
 /** A grant's sealed terms as a record. It is written before the grant, so it is only `proposed` and permits nothing. */
 export function sealedConsentRecord(patient: string, grant: string, sealed: Uint8Array): ConsentRecord {

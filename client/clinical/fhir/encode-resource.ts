@@ -1,8 +1,8 @@
 import type * as z from 'zod/mini';
 import { encodeObservation } from '../vitals/vital-signs-profile.ts';
-import { RecordsError } from '../records-error.ts';
 import { codingsOf, memoizeFrozen } from '../resource.ts';
 import { LOINC, VITAL_SIGN_CODES } from '../codes/vital-sign-codes.ts';
+import { encodeAs } from './encode-as.ts';
 import { auditEventSchema, consentSchema, provenanceSchema } from './schemas/consent-audit.ts';
 import {
   allergyIntoleranceSchema,
@@ -48,15 +48,12 @@ type AnyAuthored = { [T in AuthoredType]: Authored<T> }[AuthoredType];
  * Encodes a resource that we author as compact JSON. A vital sign with a profiled code must also match the
  * profile (unit, plausible value, category), unless it holds sampled data.
  *
- * @throws RecordsError `profile-violated`. The facts only count the violations, because zod's messages would
- * quote values.
+ * @throws RecordsError `profile-violated`
  */
 export function encodeResource(resource: AnyAuthored): Uint8Array {
   // The profile's schema is stricter than the type's, so it is the only check needed.
   if (resource.resourceType === 'Observation' && isVitalSign(resource)) return encodeObservation(resource);
-  const checked = RESOURCE_SCHEMAS[resource.resourceType].safeParse(resource);
-  if (!checked.success) throw new RecordsError('profile-violated', { faults: checked.error.issues.length });
-  return new TextEncoder().encode(JSON.stringify(checked.data));
+  return encodeAs(RESOURCE_SCHEMAS[resource.resourceType], resource);
 }
 
 const isVitalSignCode = memoizeFrozen((concept) =>
