@@ -20,7 +20,6 @@ export async function showPatients(call: WorkerCall): Promise<{ id: string }[]> 
     call('doctor.listEndedShares', { limit: 0 }),
     call('doctor.listRunningEmergencies'),
     call('team.listOwnTeams'),
-    call('team.listInvitations'),
   ]);
   await call('team.listReferrals');
   return rows;
