@@ -34,7 +34,7 @@ const TEAM = ['doctor', 'nurse', 'feed'];
 
 /** Who writes, how they get access, and how it ends. `begin` may return the share in which they write. */
 const ENDINGS = {
-  'the erasure of the account': [TEAM, admit, ({ self, patient }) => eraseAccount(hospital.network, self)],
+  'the erasure of the account': [TEAM, admit, ({ self }) => eraseAccount(hospital.network, self)],
   'a stopped share': [['doctor'], share, ({ self }, { grant }) => self.chart().revoke(grant)],
   'a discharge': [TEAM, admit, ({ patient, lead, team }) => lead.carePeriods.end(patient, team)],
   'an expiry': [TEAM, admit, () => pass(93)],

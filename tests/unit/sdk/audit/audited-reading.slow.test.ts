@@ -195,7 +195,7 @@ describe('reading without a quorum', () => {
   });
 
   it('drops an audit line only when its patient is erased', async () => {
-    const { network, maria, patient, doctor, hits } = await scene();
+    const { network, maria, doctor, hits } = await scene();
     network.tampering = { isStopped: true };
     await doctor.records.openAll(hits);
     network.tampering = {};
