@@ -169,7 +169,7 @@ describe('emergency access on four nodes', () => {
     expect(await attempt(bobs, id)).toEqual(CARD.toSorted());
     await must(maria).emergencies.unshare(patient);
     expect(await attempt(bobs, id)).toBe('sharing-off');
-    await must(maria).emergencies.renew({ patient });
+    await must(maria).emergencies.optIn({ patient });
     expect(await attempt(bobs, id)).toBe('sharing-off');
     await bobs.emergencies.end(id);
     const next = await requested();

@@ -170,11 +170,15 @@ export class FourNodes {
 
   /** Asks to erase a patient's own records or account, and lets the wait pass. The erasure itself then takes one call. */
   async makeErasable(patient: PhrClient, what: readonly Uint8Array[] | 'person'): Promise<void> {
-    const { id } = patient.keys;
-    await patient.erasure.request(id, what);
-    this.pass(OBJECTION_WINDOW_MS);
-    // Clients go by the time of the newest block.
-    await patient.submit('access.report', { patient: id, records: [], action: 'search' });
+    await patient.erasure.request(patient.keys.id, what);
+    await this.passWithBlock(OBJECTION_WINDOW_MS, patient);
+  }
+
+  /** Clients go by the time of the newest block. After a jump, a node refuses a report until it has heard the others again. */
+  async passWithBlock(ms: number, patient: PhrClient): Promise<void> {
+    this.pass(ms);
+    const report = { patient: patient.keys.id, records: [], action: 'search' } as const;
+    await pollUntilDefined(() => patient.submit('access.report', report), 'a block after the jump');
   }
 
   keysOf(name: NodeName): NodeKeys {

@@ -27,8 +27,7 @@ async function signIn(name: string, role: string, path: string): Promise<Page> {
 
 /** Completes the only open request, a week after it was made. */
 async function completeErasure(patient: PhrClient, screen: string): Promise<Page> {
-  time.nodes.pass(8 * DAY_MS);
-  await patient.submit('access.report', { patient: patient.keys.id, records: [], action: 'search' });
+  await time.nodes.passWithBlock(8 * DAY_MS, patient);
   const page = await signIn('una', 'patient', '/account/alerts');
   await page.getByRole('button', { name: uiText('alerts.complete-erasure') }).click();
   await givePassphrase(page);

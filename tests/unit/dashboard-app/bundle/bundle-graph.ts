@@ -29,6 +29,7 @@ export const HOME_SOURCES = [
 /** Entry points that the home page loads after its first paint. */
 export const HOME_LATER_SOURCES = [
   'dashboard/app/pages/patient/home-cards.tsx',
+  'dashboard/app/worker/alerts/email-choice.ts',
   'dashboard/app/worker/patient/closure.ts',
   'dashboard/app/worker/patient/emergency.ts',
   'dashboard/app/i18n/catalogue-en-deferred.ts',
