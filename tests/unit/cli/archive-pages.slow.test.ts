@@ -15,7 +15,7 @@ import { finding, openHospital } from '../sdk/support/archive.ts';
 import { serveNode } from '../servers/fhir/serve-node.ts';
 import { filesIn, textIn } from './archive-files.ts';
 import { validationErrors } from './outside-reader.ts';
-import { eraseAccount } from '../sdk/support/erasure.ts';
+import { eraseAccount, eraseEntry } from '../sdk/support/erasure.ts';
 
 const hospital = await openHospital();
 const { network, gp, fresh } = hospital;
@@ -181,7 +181,7 @@ describe('a drug that another entry names', () => {
     expect(
       filesIn(ward.path).filter((file) => textIn(join(ward.path, file)).includes('Dolutegravir')),
     ).toEqual([]);
-    await self.chart().erase(await first(self.chart(), 'Medication'));
+    await eraseEntry(network, self.chart(), await first(self.chart(), 'Medication'));
     expect(JSON.stringify((await fresh(gp, 0).chart({ patient }).search({})).entries)).not.toContain(
       'Dolutegravir',
     );
