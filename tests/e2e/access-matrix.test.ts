@@ -116,7 +116,8 @@ const MATRIX: Record<string, readonly string[] | Record<string, Variant>> = {
   },
   'GET /views/:view': UNSUSPENDED,
   // An applicant may keep one small view.
-  'POST /views': UNSUSPENDED,
+  // Of the applicants, only a patient may leave a note.
+  'POST /views': UNSUSPENDED.filter((name) => name !== 'applicant'),
   'GET /advice': ACTIVE,
   // Only the two parties of a share write notes, and only a team's people write arrivals.
   'POST /advice': [],

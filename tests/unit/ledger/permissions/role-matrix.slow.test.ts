@@ -238,7 +238,7 @@ test('lists each role’s permissions under the newest rules, for the sender’s
     access.report         unknown       inactive      + / no        + / no        role          + / no        +             no            no            role          role          role          inactive
     person.rotate-keys    unknown       inactive      +             +             role          +             +             +             +             +             +             +             inactive
     person.erase          unknown       inactive      wait / no     wait / no     role          role          role          role          role          role          role          role          inactive
-    person.move           unknown       inactive      busy          busy          role          role          role          role          role          role          role          busy          inactive
+    person.move           unknown       inactive      busy / no     keys / no     role          role          role          role          role          role          role          no            inactive
     person.receive        unknown       inactive      role          role          role          role          role          role          role          role          role          none          inactive
     recovery.start        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     recovery.veto         unknown       inactive      + / no        + / no        role          + / no        no            no            no            no            no            + / no        no
