@@ -54,6 +54,8 @@ it('takes two administrators and a lead, and approves no other change on the way
   expect(await collect()).toMatchObject({ added: 0, awaitingConsent: [team] });
   await expect(run(partner, 'agree', team, team)).rejects.toMatchObject({ reason: 'not-a-lead' });
   expect(await run(gp, 'agree', team, team)).toContain('now gets a copy');
+  expect(await run(first, 'list')).toContain(toHex(partner.keys.id));
+  await partner.teams.accept(practice);
   expect(await run(first, 'list')).toMatch(/archive: Elm Street Practice\n$/);
 });
 

@@ -19,6 +19,8 @@ export const EARLIER_RESULT = /\((?:previous|prev|prior|vorwert|vorbefund|change
 const ID_HEADING = /^$|id$|\b(?:no|nr|number|code|slot|memory)\b/;
 const DEVICE_HEADING = /\b(?:device|source)\b/;
 const NUMBERED_PERSON = new RegExp(`^(?:${WHO})[ _-]?\\d`, 'i');
+/** The one name under such a heading is not the patient's. */
+const STAFF_HEADING = /\b(?:lab\w*|tech\w*|operator|doctor|physician|provider|nurse|clinic|ward|by)\b/;
 const GROUPS_MAX = 6;
 const CELLS_MAX = 2_000;
 /** A fraction or a sentence shows that its column holds measurements or remarks. */
@@ -175,7 +177,10 @@ export class ColumnQuestions {
         kind === 'name' ||
         kind === 'stated' ||
         (column.words === 'id' && filled.length > 1) ||
-        (watched.hasName === true && filled.length === 1 && filled.every(namesOwner)) ||
+        (watched.hasName === true &&
+          filled.length === 1 &&
+          !STAFF_HEADING.test(column.words) &&
+          filled.every(namesOwner)) ||
         mayHoldPeople(column) ||
         names.some((name) => /^\p{Lu}\p{Ll}+ \p{Lu}\p{Ll}/u.test(name));
       // A diary with one row a day leaves no room for more than a few people.

@@ -388,6 +388,7 @@ it.each([
     measuredBy('Kto', word, word),
   ]),
   [true, measuredBy('Nom', 'Patient_1_73a4', 'Patient_2_b20f')],
+  [false, measuredBy('Lab Tech', 'Zed', 'Zed')],
   [false, measuredBy('log id', '1462233599000', '1462319999000', '1462406399000')],
   [false, measuredBy('Stress', ...'1 2 3 4 5 6 7 3 3'.split(' '))],
 ])('asks (%s) whether somebody else is named in %s', async (isAsked, table) => {
