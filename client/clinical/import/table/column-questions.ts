@@ -20,7 +20,8 @@ const ID_HEADING = /^$|id$|\b(?:no|nr|number|code|slot|memory)\b/;
 const DEVICE_HEADING = /\b(?:device|source)\b/;
 const NUMBERED_PERSON = new RegExp(`^(?:${WHO})[ _-]?\\d`, 'i');
 /** The one name under such a heading is not the patient's. */
-const STAFF_HEADING = /\b(?:lab\w*|tech\w*|operator|doctor|physician|provider|nurse|clinic|ward|by)\b/;
+const STAFF_HEADING =
+  /\b(?:lab|laboratory|tech\w*|operator|doctor|physician|provider|nurse|clinic|ward|by)\b/;
 const GROUPS_MAX = 6;
 const CELLS_MAX = 2_000;
 /** A fraction or a sentence shows that its column holds measurements or remarks. */

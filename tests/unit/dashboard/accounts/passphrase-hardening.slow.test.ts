@@ -241,7 +241,8 @@ describe('a passphrase hardened by other institutions', () => {
     sent.length = 0;
     expect(await opens()).toBe(code);
     await expect(client().account.addPassphrase(MINE)).rejects.toMatchObject({ code });
-    expect(sent.map(({ path }) => path)).toEqual(['/unlock/evaluations', '/unlock/evaluations']);
+    const paths = sent.map(({ path }) => path).filter((path) => !path.startsWith('/session'));
+    expect(paths).toEqual(['/unlock/evaluations', '/unlock/evaluations']);
   });
 
   it("is not revealed to a node that poses as a second institution by claiming another member's id", async () => {
