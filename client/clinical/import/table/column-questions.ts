@@ -181,7 +181,7 @@ export class ColumnQuestions {
         (watched.hasName === true &&
           filled.length === 1 &&
           !STAFF_HEADING.test(column.words) &&
-          filled.every(namesOwner)) ||
+          filled.every((cell) => !/^[A-Z]+$/.test(cell) && namesOwner(cell))) ||
         mayHoldPeople(column) ||
         names.some((name) => /^\p{Lu}\p{Ll}+ \p{Lu}\p{Ll}/u.test(name));
       // A diary with one row a day leaves no room for more than a few people.

@@ -383,7 +383,7 @@ it.each([
   [true, measuredBy('id', '1503960366', '1503960366', '1927972279', '1927972279')],
   [true, measuredBy('Key', '1001', '1001', '1002')],
   ...['Paolo', '吳建佑', 'Павел'].map((name) => [true, measuredBy('Kto', name, name)]),
-  ...['Fasting', 'left', 'Normal', 'FreeStyle LibreLink'].map((word) => [
+  ...['Fasting', 'left', 'Normal', 'PASS', 'FreeStyle LibreLink'].map((word) => [
     false,
     measuredBy('Kto', word, word),
   ]),
