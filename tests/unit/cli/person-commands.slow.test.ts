@@ -93,7 +93,7 @@ it('phr replace-keys resumes a refused run only for the account that began it', 
   expect((await run(`${words} keystore`, 'bob')).err).toContain('choose another file');
   // A script or an earlier release leaves only the code.
   rmSync(join(cwd, 'unused.account'));
-  expect((await run(`${words} genesis`)).err).toMatch(/Warning: the code.*--out names a file/s);
+  expect((await run(`${words} genesis`)).err).toMatch(/a code that this command did not write/);
 });
 
 it('phr replace-keys writes no keystore for the left-over code of another account', async () => {

@@ -129,8 +129,8 @@ it('stops a share whose extensions cannot be found, and stops those at the next 
   const { grant } = await chart.share(terms);
   await chart.lengthenShare({ grant, expiresAtMs: network.timeMs + 30 * DAY_MS });
   const states = async () => (await chart.shares()).map(({ state }) => state);
-  for (const name of ['currentShares', 'given'])
-    vi.spyOn(maria.sharing, name).mockRejectedValueOnce(new Error('outage'));
+  const outage = new Error('outage');
+  vi.spyOn(maria.sharing, 'extensionsOf').mockRejectedValueOnce(outage).mockRejectedValueOnce(outage);
   await expect(chart.revoke(grant)).rejects.toThrow('outage');
   await expect(chart.revoke(grant)).rejects.toThrow('outage');
   expect(await states()).toEqual(['running', 'revoked']);
