@@ -795,13 +795,12 @@ describe('phr doctor', () => {
     ] as const;
     services.staffPolicies.exchange = () => Promise.resolve([...members]);
     expect(await findings(undefined)).toEqual([
-      'warning: a passphrase alone opens a staff account',
+      'warning: a passphrase alone opens a staff account, because the second factor is only announced',
       expect.stringMatching(
         `would stop 1 account .*: ${toHex(keysOf('server').id).slice(0, 8)} \\(staff\\)$`,
       ),
       expect.stringContaining('1 linked account without a passkey'),
       expect.stringMatching(/did not answer.*: west$/),
-      expect.stringContaining('the log cannot say'),
     ]);
   });
 
