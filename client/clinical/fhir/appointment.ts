@@ -21,7 +21,7 @@ export interface AppointmentContext {
   readonly subject: string;
   /** Date and time with zone. */
   readonly now: string;
-  /** Finds the resource behind a participant's reference. @internal */
+  /** Finds the resource behind a participant's reference. */
   readonly resolve?: ActorResolver;
 }
 

@@ -325,7 +325,10 @@ describe.each(ASKERS)('$role, $state', ({ role, state }) => {
     "cannot reach other people's resources through $title",
     async ({ route }) => {
       const row = TABLE[titleOf(route) as keyof typeof TABLE];
-      const isShut = route.access === 'active' && state === 'pending';
+      // Of the applicants, only a patient may leave a view: her answer about alert emails.
+      const needsApproval =
+        route.access === 'active' || (titleOf(route) === 'POST /views' && role !== 'patient');
+      const isShut = needsApproval && state === 'pending';
       for (const owner of OWNERS) {
         const own = await freshOf('own');
         const others = [await freshOf('neighbour'), await freshOf('elsewhere')];
