@@ -101,8 +101,10 @@ function proposalsFor(
   const isClock = (cell: string): boolean => /^\d\d?:\d\d/.test(cell) && parseTimeCell(cell) !== undefined;
   // The date of a report or an entry may be long after that of the measurement.
   if (!hasTime(columns.filter(({ words }) => !isEntryTime(words)))) {
+    // A long id looks like a Unix time.
     const times = free().filter(
-      ({ text, words }) => !namesOtherEvent(text) && !(hasTime(columns) && isEntryTime(words)),
+      ({ text, words }) =>
+        !namesOtherEvent(text) && !(hasTime(columns) && isEntryTime(words)) && !/\bid$/.test(words),
     );
     for (const test of hasTime(columns) ? [isDateCell] : [isDateCell, isClock])
       propose(
@@ -141,10 +143,14 @@ function proposalsFor(
 /** @param headings as the file has them */
 export function describeColumns(
   headings: readonly string[],
-  columns: readonly ImportColumn[],
+  read: readonly ImportColumn[],
   rows: SampleRows,
   title: string,
 ): ImportTable['columns'] {
+  // A first column without a heading passes for the date, but R and pandas put row numbers there.
+  const numbersRows = (one: ImportColumn): boolean =>
+    one.text === '#1' && one.answer === undefined && holds(one, rows, (cell) => /^\d{1,4}$/.test(cell));
+  const columns = read.map((one) => (numbersRows(one) ? { ...one, role: undefined } : one));
   const isUnnamed = !columns.some(
     (one) => one.role === 'test' || one.role === 'kind' || (!one.role && holds(one, rows, namesTest)),
   );

@@ -428,3 +428,16 @@ it('takes the order of day and month from beyond the first rows', async () => {
 it('reads no footnote as a digit', async () => {
   expect(await itemsOf(`Date,Pulse|${DAY},6②`)).toMatchObject([{ kind: 'reject' }]);
 });
+
+it('proposes the date, and neither the row numbers nor a long id', async () => {
+  const form = new ImportForm();
+  const table = `,id,activity_date,steps|1,1503960366,${DAY},900|2,1503960366,${NEXT},800`;
+  await Array.fromAsync(parse(table, { form })).catch(() => undefined);
+  expect(form.questions).toMatchObject([{ key: 'activity_date', proposed: 'time' }]);
+});
+
+it('stores every row of a column that the user calls the name of a test', async () => {
+  const table = `Date,Test,Result|${DAY},Recovery,61|${DAY},Strain,14`;
+  const items = await Array.fromAsync(parse(table, { columns: { Test: 'test name' } }));
+  expect(items.map(({ resource }) => show(resource))).toEqual(['61', '14']);
+});
