@@ -16,6 +16,8 @@ const TAG_BODY = /(?<=<)[a-z][\w:.-]*(?:\s+[\w:-]+(?:=(?:"[^"]*"|'[^']*'|[^\s"'<
 const LITERAL = /<!\[CDATA\[(.*?)(?:\]\]>|$)|<(?!!--|[!?][^<>]*>|\/?[a-z][\w:.-]*(?:[\s/][^<>]*)?>)/gis;
 /** Matches the tags around a fallback. The parser would take its markup for text, unless the tag has a prefix. */
 const FALLBACK_TAG = /(?<=<\/?)(?:iframe|noembed|noframes)[\s/>]/gi;
+/** A browser continues a strike-through past the end of its paragraph, up to its own end tag or the end of its cell. */
+const STRIKE_END = /<\/(?:s|strike|t[dhr]|table)\s*>|<t[dhr][\s>]|$/gi;
 /** The parser reads the contents of these elements as text, and leaves its entities. */
 const RAW_TEXT = /^(?:xmp|plaintext)$/;
 /** Maps each stored character to the drawn one at its position. */
@@ -67,6 +69,7 @@ class HtmlReader {
   /** Returns the number of characters that it read. */
   read(html: string): number {
     let { length } = html;
+    let struckUntil = -1;
     const parser: Parser = new Parser(
       {
         onopentag: (tag, attributes) => {
@@ -75,12 +78,24 @@ class HtmlReader {
           length = parser.endIndex + 1;
           parser.pause();
         },
-        ontext: (text) => this.#text(text),
-        onclosetag: () => this.#close(),
+        ontext: (text) => {
+          this.lines.continueStrike(parser.endIndex < struckUntil);
+          this.#text(text);
+        },
+        onclosetag: (tag, isImplied) => {
+          const isCutShort = isImplied && /^(?:s|strike)$/.test(tag) && html[parser.endIndex - 1] !== '/';
+          if (isCutShort && struckUntil < parser.startIndex) {
+            STRIKE_END.lastIndex = parser.startIndex;
+            struckUntil = STRIKE_END.exec(html)?.index ?? -1;
+            this.lines.continueStrike(true);
+          }
+          this.#close();
+        },
       },
       { recognizeSelfClosing: true },
     );
     parser.end(html);
+    this.lines.continueStrike(false);
     while (this.#elements.length > 0) this.#close();
     return length;
   }

@@ -70,6 +70,7 @@ export class NarrativeLines {
   /** Nesting depths within content that a revision deleted, and content that is struck out. */
   #deleted = 0;
   #struck = 0;
+  #isStrikeContinued = false;
   /** The line whose `STRUCK_OUT` has no closing bracket yet. */
   #struckLine: Line | undefined;
   #closed = '';
@@ -138,7 +139,7 @@ export class NarrativeLines {
     const table = this.#tables.at(-1);
     const isCell = name === 'td' || name === 'th';
     this.#struck = Math.max(0, this.#struck - 1);
-    if (this.#struck === 0 || isCell) this.#endStrike();
+    if (!this.#isStruck || isCell) this.#endStrike();
     if (table && name === 'table') {
       this.#endLooseCells(table);
       this.#tables.pop();
@@ -147,6 +148,12 @@ export class NarrativeLines {
     else if (table && isCell) this.#endCell(table, name);
     else if (table && !this.#isAsImported && /^t(?:head|body|foot)$/.test(name)) table.below.length = 0;
     if (!this.#isAsImported && (LINES.has(name) || name === 'tr' || isCell)) this.#ended = name;
+  }
+
+  /** Strikes out the text that follows, although no open element does. */
+  continueStrike(isContinued: boolean): void {
+    this.#isStrikeContinued = isContinued && !this.#isAsImported;
+    if (!this.#isStruck) this.#endStrike();
   }
 
   /** Starts a new line with this text. */
@@ -177,6 +184,10 @@ export class NarrativeLines {
     });
   }
 
+  get #isStruck(): boolean {
+    return this.#struck > 0 || this.#isStrikeContinued;
+  }
+
   get #sink(): Line[] {
     return this.#cells.at(-1)?.lines ?? this.#main;
   }
@@ -198,7 +209,7 @@ export class NarrativeLines {
       line.style ??= this.style;
       line.text += this.#numbers?.take() ?? '';
       // Each line and cell gets its own mark, because it may be quoted without the others.
-      if (this.#struck > 0 && this.#struckLine !== line) {
+      if (this.#isStruck && this.#struckLine !== line) {
         this.#endStrike();
         this.#struckLine = line;
         line.text += STRUCK_OUT;

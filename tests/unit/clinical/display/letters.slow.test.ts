@@ -44,6 +44,10 @@ const linesOf = (html: string) =>
 
 describe('the reader of markup', () => {
   it.each([
+    ['<p>a <s>one</p><p>two &amp; 3</s> four</p>', ['a [struck out: one]', '[struck out: two & 3] four']],
+    ['<b><strike>No</b> known</strike> pain', ['[struck out: No known] pain']],
+    ['<p><s/>one</p><p><s>two</p><p>three', ['one', '[struck out: two]', '[struck out: three]']],
+    ['<table><tr><td><s>Latex</td><td>Rash</table>end', ['[struck out: Latex] | Rash', 'end']],
     ['<del>No</del> known metastases', ['[struck out: No] known metastases']],
     [
       '<style>.c1{text-decoration:line-through}</style><b class="a c1">No</b> pain',
