@@ -46,7 +46,7 @@ const SATURATION_SCALE_2: Readonly<Record<OxygenTherapy, Bands>> = {
 const PARAMETERS = [...Object.keys(BANDS), 'therapy', 'consciousness'];
 
 /** Time within which different parameters count as one set, for systems that stamp each measurement separately. */
-const SET_MS = 5 * MINUTE_MS;
+export const NEWS2_SET_MS = 5 * MINUTE_MS;
 
 /** The score of one set of observations. */
 export interface News2Score {
@@ -110,7 +110,7 @@ export function news2Sets<T extends News2Entry>(entries: readonly T[]): T[][] {
     const isSameRound = parametersOf(same).some((parameter) => !parametersOf(last).includes(parameter));
     const isRepeated = (one: T): boolean => repeatsParameter([one], same);
     const outdated = last.findLast(
-      (one) => timeMs - one.timeMs > SET_MS || (!isSameRound && isRepeated(one)),
+      (one) => timeMs - one.timeMs > NEWS2_SET_MS || (!isSameRound && isRepeated(one)),
     );
     const kept = last.filter((one) => one.timeMs > (outdated?.timeMs ?? -Infinity) && !isRepeated(one));
     if (kept.length === last.length) sets.pop();

@@ -275,6 +275,34 @@ describe('NEWS2', () => {
     expect(await urgent()).toEqual(expected);
   });
 
+  it.each([
+    ['a later value', false],
+    ['a correction', true],
+    ['the next day’s correction', true],
+  ])('adds up a set across a restart before %s', async (what, isCorrection) => {
+    const { network, alice, patient, set, taken, write, urgent } = await practice();
+    const slow = isCorrection ? [measure(RESPIRATION, { value: 14 }, taken())] : [];
+    const [, , breathing] = await write([...set().slice(0, 2), ...slow]);
+    expect(await urgent()).toEqual([]);
+    if (what.includes('next day')) {
+      network.timeMs += DAY_MS;
+      vi.setSystemTime(network.timeMs);
+    }
+    const restarted = network.client(alice.keys);
+    if (isCorrection) await restarted.chart({ patient }).update(breathing!, set()[2]!);
+    else await write(set().slice(2, 3), restarted);
+    expect(await urgent()).toEqual([atLeast(6)]);
+  });
+
+  it('adds no value of an earlier round, or a withdrawn one, after a restart', async () => {
+    const { network, alice, patient, set, write, urgent } = await practice();
+    await write(set({ agoMs: HOUR_MS }).slice(0, 2));
+    const [pulse] = await write(set().slice(0, 2));
+    await alice.chart({ patient }).update(pulse!, { ...set()[0]!, status: 'entered-in-error' });
+    await write(set().slice(2, 3), network.client(alice.keys));
+    expect(await urgent()).toEqual([]);
+  });
+
   it('follows a corrected value', async () => {
     const { alice, patient, set, write, urgent, row } = await practice();
     const [pulse] = await write(set());
