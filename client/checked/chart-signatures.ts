@@ -97,6 +97,7 @@ export const chartOrTarget = object(TARGET);
 const CHART: Signatures<Chart> = {
   search: { query: optional(object({ ...QUERY, fullText: flag, wordForms: flag })), options },
   keyInformation: { options: optionsWith({ isWhole: flag }) },
+  latest: { test: text, options: optionsWith({ unit: optionalText }) },
   updateCheckpoint: { options: optionsWith({ isForced: flag }) },
   history: { entry, options },
   receivedShare: noArguments,

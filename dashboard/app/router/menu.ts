@@ -60,6 +60,7 @@ const patientSections = (base: string): MenuSection[] => [
 ];
 
 const PATIENT_LIST = page('/doctor/patients', 'doctor.patients.title');
+const RECALL = page('/doctor/recall', 'recall.title');
 const TEAM_MEMBERS = page('/doctor/team', 'team.members.title');
 const DESK_JOBS = [
   '/doctor/arrivals',
@@ -86,7 +87,7 @@ const SECTIONS: Record<PersonRole | 'receptionist', readonly MenuSection[]> = {
     {
       label: 'shell.menu.patients',
       icon: 'people',
-      pages: [PATIENT_LIST, ...DESK.pages, TEAM_MEMBERS],
+      pages: [PATIENT_LIST, RECALL, ...DESK.pages, TEAM_MEMBERS],
       owns: ['/doctor/shared', ...DESK_JOBS],
     },
     single('/doctor/messages', 'shell.menu.messages', 'message'),
@@ -103,7 +104,7 @@ const SECTIONS: Record<PersonRole | 'receptionist', readonly MenuSection[]> = {
   ],
   staff: [
     single('/doctor', 'shell.menu.home', 'home'),
-    { label: 'shell.menu.patients', icon: 'people', pages: [PATIENT_LIST, TEAM_MEMBERS] },
+    { label: 'shell.menu.patients', icon: 'people', pages: [PATIENT_LIST, RECALL, TEAM_MEMBERS] },
     DESK,
   ],
   receptionist: RECEPTION,

@@ -61,6 +61,7 @@ export const TASK_LISTS = new Set<CallName>([
 /** Lists whose parts have all that is known so far, and replace the last result. The rest can take minutes. */
 export const GROWING_LISTS = new Set<CallName>([
   'doctor.listCorrections',
+  'doctor.listRecall',
   'doctor.listUnreadConversations',
   'team.listReferrals',
 ]);

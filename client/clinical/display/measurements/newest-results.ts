@@ -8,7 +8,7 @@ import { at, type JsonObject, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
 import { isBlankObservation } from '../resources/rule.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
-import { AHEAD_MS, hasDoubtedOwner } from './series.ts';
+import { hasDoubtedOwner, isTaken } from './series.ts';
 import { parentsOf } from '../../meaning/result-parents.ts';
 import { isolateOf } from '../../meaning/test-identity.ts';
 import { hasRejectedSpecimen } from '../../meaning/specimen.ts';
@@ -39,7 +39,7 @@ export const isSettledResult = (
   { resource, fromMs, hasFailedPart }: DatedResult,
   context: RecordContext,
 ): boolean =>
-  fromMs <= context.nowMs + AHEAD_MS &&
+  isTaken(fromMs, context.nowMs) &&
   !hasFailedPart &&
   !isBlankObservation(resource) &&
   !hasRejectedSpecimen(resource, context) &&
@@ -108,7 +108,7 @@ export function listedAtMs(
 }
 
 function unreplaced<T extends DatedResult>(sorted: readonly T[], context: RecordContext): T[] {
-  const taken = sorted.filter(({ fromMs }) => fromMs <= context.nowMs + AHEAD_MS);
+  const taken = sorted.filter(({ fromMs }) => isTaken(fromMs, context.nowMs));
   const reported = taken.find(({ resource }) => !isSelfReported(resource));
   const settled = sorted.find((one) => isSettledResult(one, context));
   const newest = [...new Set([sorted[0], taken[0], reported, settled])].flatMap((one) =>

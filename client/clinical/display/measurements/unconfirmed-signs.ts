@@ -7,7 +7,7 @@ import { screenObservation } from '../../measurement/screen.ts';
 import type { Phrase } from '../../wording/phrase.ts';
 import { observationTitle, resultOf } from '../resources/observation.ts';
 import { placementOf } from './placement.ts';
-import { AHEAD_MS, measurementOf, type LatestValue, type SeriesRecord } from './series.ts';
+import { isTaken, measurementOf, type LatestValue, type SeriesRecord } from './series.ts';
 
 /** A value in its source's words. */
 export interface UnconfirmedSign {
@@ -28,7 +28,7 @@ export function unconfirmedSigns(
 ): UnconfirmedSign[] {
   const found = records
     .flatMap((record) => (record.isAmended ? [] : signsIn(record, context)))
-    .filter(({ timeMs }) => timeMs <= context.nowMs + AHEAD_MS)
+    .filter(({ timeMs }) => isTaken(timeMs, context.nowMs))
     .toSorted((a, b) => b.timeMs - a.timeMs);
   const isNewer = ({ code, timeMs }: UnconfirmedSign): boolean => {
     const shownAs = [SYSTOLIC.code, DIASTOLIC.code].includes(code) ? BLOOD_PRESSURE_PANEL.code : code;

@@ -31,7 +31,7 @@ import { currentRecords, isReplaced, parseRecordResource } from '../../records/s
 export interface ChartQuery {
   /** A FHIR resource type, such as `Observation`. */
   readonly type?: string;
-  /** Search text, as in the pages' search box: words, a code (`loinc:4548-4`), a date or a range (`8867-4>=100`). */
+  /** Search text, as in the pages' search box: words, a code (`loinc:4548-4`), a date or a range (`8867-4>=100`). `icd-10:E11` also finds the Conditions with its subcodes. */
   readonly text?: string;
   readonly categories?: readonly Category[];
   /** The months under which resources are filed, as `YYYY-MM`, and `all` for resources without a date. */

@@ -16,6 +16,7 @@ import { listUnasked } from './unasked-patients.ts';
 import * as emergency from './emergency.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
+import { lazyCall } from '../rpc/lazy-call.ts';
 import { patientChartAccess, readingContext, requireInCharge } from '../record/chart-access.ts';
 import { giveShare, revokeShares, type RevokeInput, type ShareInput } from '../sharing/share-calls.ts';
 
@@ -40,6 +41,10 @@ export const doctorCalls = {
   'doctor.listCorrections': listCorrections,
   'doctor.listOpenRequests': requests.listOpenRequests,
   'doctor.listPatients': patients.listPatients,
+  'doctor.listRecall': lazyCall(
+    () => import('./recall.ts'),
+    (module) => module.listRecall,
+  ),
   'doctor.getPatientBanner': patients.getPatientBanner,
   'doctor.giveKeys': patients.giveKeys,
   'doctor.addNote': notes.addNote,
