@@ -78,6 +78,7 @@ const subjectOf = ({ account }: ClinicPerson): string => `Patient/${account}`;
 function patientOf(person: ClinicPerson): Authored<'Patient'> {
   const { account, given, family, birthDate, gender } = person;
   const house = seededDraws(`address/${account}`).between(1, 90);
+  const phone = CHART_PROFILES[account]?.phone;
   return {
     resourceType: 'Patient',
     id: account,
@@ -85,6 +86,7 @@ function patientOf(person: ClinicPerson): Authored<'Patient'> {
     name: [{ use: 'official', family, given: [given] }],
     ...(gender === undefined ? {} : { gender }),
     ...(birthDate === undefined ? {} : { birthDate }),
+    ...(phone === undefined ? {} : { telecom: [{ system: 'phone', value: phone }] }),
     address: [
       { line: [`${house} ${STREETS[house % STREETS.length]}`], city: TOWNS[person.home] ?? person.home },
     ],

@@ -6,6 +6,7 @@ export interface ChartProfile {
   weightKg: number;
   bloodGroup: 'A+' | 'A-' | 'B+' | 'AB+' | 'O+' | 'O-';
   systolic: number;
+  phone?: string;
   /** The number of yearly reviews before this year's visits. */
   earlierYears?: number;
   /** SNOMED CT code, display, year of onset. */
@@ -88,6 +89,7 @@ export const CHART_PROFILES: Readonly<Record<string, ChartProfile>> = {
     weightKg: 77,
     bloodGroup: 'AB+',
     systolic: 128,
+    phone: '020 7946 0142',
     earlierYears: 7,
     conditions: [
       ['13645005', 'Chronic obstructive lung disease', 2018],
@@ -115,7 +117,7 @@ export const CHART_PROFILES: Readonly<Record<string, ChartProfile>> = {
     ],
     newMedicine: { code: '197361', daysAgo: 16 },
     allergies: [['227037002', 'Fish', 'high', 'Urticaria']],
-    laboratory: { haemoglobin: 16.2, hba1c: 6.9, creatinine: 1, potassium: 4.2, cholesterol: 92 },
+    laboratory: { haemoglobin: 16.2, hba1c: 8.8, creatinine: 1, potassium: 4.2, cholesterol: 92 },
   },
   'mei-tanaka': {
     heightCm: 158,
