@@ -175,7 +175,7 @@ export interface AnyRequestBody {
   request?: string;
   id?: string;
   ground?: string;
-  purpose?: 'check' | 'search' | 'emergency';
+  purpose?: 'check' | 'search' | 'emergency' | 'bulk';
   items?: { record: string; slot: number }[];
   without?: string[];
   person?: string;

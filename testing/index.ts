@@ -44,6 +44,7 @@ export async function createTestNetwork(init: { readonly backend?: Backend } = {
   const offices = network.administrators.map(
     ([first, second], node) => [network.client(first, { node }), network.client(second, { node })] as const,
   );
+  for (const [first] of offices) await first.identities.ensureKey();
   const join = async (role: PersonRole, profile: ProfileInit, node = 0): Promise<PhrClient> => {
     const keys = derivePersonKeys(backend, backend.random(32));
     const client = network.client(keys, { node });

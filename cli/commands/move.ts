@@ -168,7 +168,7 @@ export const runMoveReceive: MoveSubcommand = async (client, args) => {
   return printResult(args, result, `the patient is registered here from block ${height}\n`);
 };
 
-/** The patient wrote the details of her request herself, so only those of an identity document count. */
+/** The patient wrote the details of her request herself, so those of an identity document replace them in the check. */
 const receiveInPerson: Receipt = async (client, { details, isOutdated }, { options, io: { signal } }) => {
   const person = options.requiredId('person');
   const identity = details && {
@@ -181,8 +181,8 @@ const receiveInPerson: Receipt = async (client, { details, isOutdated }, { optio
     : { identifiers: [], matches: [], unchecked: [] };
   if (found.matches.length > 0 && !options.flag('yes')) return { ...found, height: null, isFindable: false };
   const typed = isOutdated && details && { profile: details };
-  const { height } = await client.people.receive(person, { signal, identifiers, ...typed });
-  return { ...found, height, isFindable: identifiers.length > 0 };
+  const received = await client.people.receive(person, { signal, identifiers, ...typed });
+  return identity ? { ...found, height: received.height, isFindable: received.isFindable } : received;
 };
 
 /** An administrator asked for a patient who has only a card. Typed details replace those that he sent. */

@@ -9,7 +9,13 @@ import {
   type NodeKeys,
 } from '#crypto';
 import { quorum, type ValidatorSet } from '#consensus';
-import { decodeListHead, decodePersonEvent, DIRECTORY_LINES_MAX, directoryRootBytes } from '#node/api';
+import {
+  decodeListHead,
+  decodePersonEvent,
+  type PersonEvent,
+  DIRECTORY_LINES_MAX,
+  directoryRootBytes,
+} from '#node/api';
 import { sleep, type Clock } from '../runtime/clock.ts';
 import { VERSIONS_MAX, type DirectoryLists, type DirectoryVersion } from '../indexes/directory-lists.ts';
 import { ServiceError, type DirectoryQuery, type DirectoryResult } from './service-types.ts';
@@ -89,9 +95,18 @@ export class DirectoryService {
 
   /** The senders of a whole list, for this node's own use. Undefined while the lists are being built. */
   senders(list: Uint8Array): Uint8Array[] | undefined {
+    return this.#events(list)?.map(({ sender }) => sender);
+  }
+
+  /** Like `senders`, for the people whom the events are about. */
+  subjects(list: Uint8Array): Uint8Array[] | undefined {
+    return this.#events(list)?.map(({ about, sender }) => about[0] ?? sender);
+  }
+
+  #events(list: Uint8Array): PersonEvent[] | undefined {
     const { lists } = this.#init;
     if (lists.newest() === undefined) return undefined;
-    return lists.read(list, 0, Infinity).lines.map((line) => decodePersonEvent(line).sender);
+    return lists.read(list, 0, Infinity).lines.map((line) => decodePersonEvent(line));
   }
 
   /** The newest signed version. Signatures are collected once for each block. */

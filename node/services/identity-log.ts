@@ -4,9 +4,13 @@ import type { Block } from '#consensus';
 import {
   epochAt,
   MEMBERS_MIN,
+  readCare,
   readIdentifiers,
   readPerson,
   readSchedule,
+  RULES,
+  rulesAt,
+  STATE,
   type DecodedTransaction,
   type Get,
   type LedgerState,
@@ -21,6 +25,9 @@ const SEARCHES = 'identity-emergency-searches';
 const UNTAGGED = 'identity-untagged';
 /** patient -> her tags, if they were made in a pilot with only one other institution. */
 const SINGLE_WITNESS = 'identity-single-witness';
+/** Has a row once `listStored` has run. */
+const STORED_LISTED = 'identity-stored-listed';
+const OTHER_TAG_KINDS = new Set(['person.approve', 'person.close', 'person.details']);
 const EVERY_KEY = new Uint8Array(0);
 
 export interface IdentityLogInit {
@@ -41,11 +48,17 @@ export interface EmergencySearches {
   readonly emergencies: number;
 }
 
+/** `corrected`: an administrator saved her without tags. `checked`: she has aliases, and a match. */
+interface UntaggedRow {
+  readonly timeMs: number;
+  readonly stage: 'waiting' | 'corrected' | 'checked';
+}
+
 type Reader = { readonly id: Uint8Array; readonly role: string; readonly home: Uint8Array };
 
 /**
- * Logs identity checks that need follow-up: emergency searches, for auditors, and enrolments whose check
- * failed, for administrators. Every institution logs the emergency searches that it answers, so the doctor's
+ * Logs identity checks that need follow-up: emergency searches, for auditors, and patients whose check
+ * is not settled, for administrators. Every institution logs the emergency searches that it answers, so the doctor's
  * own institution cannot hide them.
  */
 export class IdentityLog {
@@ -64,28 +77,32 @@ export class IdentityLog {
   }
 
   committed(transaction: Transaction, timeMs: number, height: number): void {
-    const { kind, body, sender } = transaction;
-    const { nodeId, rows } = this.#init;
+    const { kind, sender } = transaction;
+    const { rows } = this.#init;
     this.#noteWitnesses(transaction, height);
     if (kind === 'emergency.request') {
       const day = this.#searchesOn(sender, timeMs);
       if (day === undefined) return;
       const row = encode({ ...day, emergencies: day.emergencies + 1 });
       rows.writeSoon([[SEARCHES, searchesKey(sender, timeMs), row]]);
-    } else if (kind === 'person.enrol' || kind === 'person.enrol-stay') {
-      if (
-        body.identifiers.length === 0 &&
-        equalBytes(readPerson(this.#get, sender)?.home ?? EVERY_KEY, nodeId)
-      )
-        rows.write([[UNTAGGED, body.patient, encode(timeMs)]]);
-    } else if (kind === 'person.close' && body.closure === null) {
-      // A duplicate that moved here while it was closed came without identifiers.
-      if (this.#isUntagged(body.patient)) rows.write([[UNTAGGED, body.patient, encode(timeMs)]]);
-    } else if (kind === 'person.correct' && body.identifiers !== null) {
-      // An empty list of identifiers also resolves the entry: the administrator has found that the match is a
-      // different person with the same name.
-      if (rows.get(UNTAGGED, body.person) !== undefined) rows.writeSoon([[UNTAGGED, body.person, null]]);
-    }
+    } else this.#noteTags(transaction, timeMs, height);
+  }
+
+  /** Whether a listed patient is findable by her aliases, and only waits for a decision about her match. */
+  isChecked(patient: Uint8Array): boolean {
+    return this.#rowOf(patient)?.stage === 'checked';
+  }
+
+  /** Lists the patients whom an earlier release approved or received without tags. It does its work once. */
+  listStored(patients: () => Uint8Array[] | undefined): void {
+    const { clock, nodeId, rows } = this.#init;
+    const all = rows.get(STORED_LISTED, nodeId) === undefined && patients();
+    if (!all) return;
+    const unlisted = all.filter(
+      (id) => this.#isUntagged(id) && !this.#rowOf(id) && !STATE.details.read(this.#get, id)?.tags.length,
+    );
+    const row = encode(clock.now());
+    rows.write([...unlisted.map((id) => [UNTAGGED, id, row] as const), [STORED_LISTED, nodeId, row]]);
   }
 
   /**
@@ -97,7 +114,7 @@ export class IdentityLog {
       // A transaction spells out its kind, so most need no decoding.
       if (!Buffer.from(wire.buffer, wire.byteOffset, wire.length).includes('person.')) continue;
       const { transaction } = decodeWire(wire);
-      if ('identifiers' in transaction.body || transaction.kind === 'person.close')
+      if ('identifiers' in transaction.body || OTHER_TAG_KINDS.has(transaction.kind))
         this.committed(transaction, header.time, header.height);
     }
   }
@@ -121,7 +138,7 @@ export class IdentityLog {
     );
     if (settled.length > 0) rows.writeSoon(settled.map(([id]) => [UNTAGGED, id, null] as const));
     const newestFirst = open
-      .map(([id, row]) => ({ id, timeMs: Number(decode(row, row.length)) }))
+      .map(([id, row]) => ({ id, timeMs: decodeUntagged(row).timeMs }))
       .toSorted((a, b) => b.timeMs - a.timeMs)
       .map(({ id }) => id);
     // A third member makes a second witness possible, so the checks of a pilot of two are then due again.
@@ -141,6 +158,36 @@ export class IdentityLog {
       else rows.writeSoon([[SINGLE_WITNESS, patient, null]]);
   }
 
+  #noteTags({ kind, body }: Transaction, timeMs: number, height: number): void {
+    const list = (patient: Uint8Array): void => {
+      if (this.#isUntagged(patient)) this.#setStage(patient, 'waiting', timeMs);
+    };
+    if (kind === 'person.enrol' || kind === 'person.enrol-stay') list(body.patient);
+    else if (kind === 'person.approve' || kind === 'person.receive') list(body.person);
+    // A duplicate that moved here while it was closed came without identifiers.
+    else if (kind === 'person.close' && body.closure === null) list(body.patient);
+    else if (kind === 'person.correct' && body.identifiers !== null) {
+      // Without aliases, an empty list is the administrator's last word on a namesake.
+      const hasAliases = rulesAt(this.#get, height) >= RULES.deskDetails;
+      this.#setStage(body.person, hasAliases && this.#isUntagged(body.person) ? 'corrected' : null, timeMs);
+    } else if (kind === 'person.details' && body.note === null && body.add.length > 0) {
+      const row = this.#rowOf(body.patient);
+      // An administrator who corrects a patient has seen her match. Any other match waits for his decision.
+      if (row) this.#setStage(body.patient, row.stage === 'corrected' ? null : 'checked', row.timeMs);
+    }
+  }
+
+  #rowOf(patient: Uint8Array): UntaggedRow | undefined {
+    const row = this.#init.rows.get(UNTAGGED, patient);
+    return row && decodeUntagged(row);
+  }
+
+  #setStage(patient: Uint8Array, stage: UntaggedRow['stage'] | null, timeMs: number): void {
+    if (stage === null && this.#rowOf(patient) === undefined) return;
+    const row = stage && encode(stage === 'waiting' ? timeMs : { timeMs, stage });
+    this.#init.rows.write([[UNTAGGED, patient, row]]);
+  }
+
   #noteWitnesses({ body }: Transaction, height: number): void {
     if (!('identifiers' in body) || !body.identifiers) return;
     const patient = 'person' in body ? body.person : body.patient;
@@ -156,9 +203,11 @@ export class IdentityLog {
 
   readonly #get: Get = (key) => this.#init.state().get(key);
 
-  /** False once the patient has moved, been erased or been given identifiers. */
+  /** False once the patient has moved, been erased, been closed as a duplicate or been given identifiers. */
   #isUntagged(patient: Uint8Array): boolean {
-    return this.#isRegisteredHere(patient) && readIdentifiers(this.#get, patient).length === 0;
+    if (!this.#isRegisteredHere(patient) || readPerson(this.#get, patient)?.role !== 'patient') return false;
+    const isDuplicate = readCare(this.#get, patient).closure?.reason === 'duplicate';
+    return !isDuplicate && readIdentifiers(this.#get, patient).length === 0;
   }
 
   #isRegisteredHere(patient: Uint8Array): boolean {
@@ -195,6 +244,11 @@ export function rewoundSearchRows(
 /** The row key for a doctor's searches on one day. Later days sort first. */
 const searchesKey = (doctor: Uint8Array, timeMs: number): Uint8Array =>
   concatBytes(uint32(0xffff_ffff - Math.floor(timeMs / DAY_MS)), doctor);
+
+function decodeUntagged(row: Uint8Array): UntaggedRow {
+  const value = decode(row, row.length);
+  return typeof value === 'number' ? { timeMs: value, stage: 'waiting' } : (value as unknown as UntaggedRow);
+}
 
 const decodeSearches = (row: Uint8Array): EmergencySearches =>
   decode(row, row.length) as unknown as EmergencySearches;

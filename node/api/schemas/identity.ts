@@ -15,7 +15,8 @@ export type IdentityPurpose = (typeof IDENTITY_PURPOSES)[number];
 export const identitiesRequestSchema = z.strictObject({
   applicant: hex32,
   blinded: z.array(hex32).check(z.minLength(1), z.maxLength(2)),
-  purpose: z.optional(z.enum(IDENTITY_PURPOSES)),
+  /** `bulk` is a check that leaves the last of the hourly limit to the desks. */
+  purpose: z.optional(z.enum([...IDENTITY_PURPOSES, 'bulk'])),
 });
 
 export const identityLimitSchema = z.object({
@@ -48,8 +49,10 @@ export const emergencySearchesSchema = z.object({
 });
 
 /**
- * Patients whom the node's institution enrolled without identity tags, newest first. The list is not proven.
+ * The institution's patients whose duplicate check is not settled, newest first. The list is not proven.
  */
 export const untaggedPatientsSchema = z.object({
   patients: z.array(hex32).check(z.maxLength(IDENTITY_LIST_MAX)),
+  /** Those of them who are findable, and wait for a decision about a match. */
+  checked: z.optional(z.array(hex32).check(z.maxLength(IDENTITY_LIST_MAX))),
 });

@@ -131,29 +131,11 @@ async function playPeople({ cast, plan, signal }: ScenarioContext): Promise<void
       const [first, second] = plan.administrators.filter(({ home }) => home === person.home);
       if (first === undefined || second === undefined) return;
       const id = cast.id(person.account);
-      const identifiers =
-        person.role === 'patient' ? await identifiersOf(cast, first.account, person, signal) : [];
-      await cast.client(first.account).people.approve(id, {
-        signal,
-        ...(identifiers.length === 0 ? {} : { identifiers }),
-      });
+      await cast.client(first.account).people.approve(id, { signal });
       if (approvalsNeeded(person.role) === 2 && person.outcome !== 'half')
         await cast.client(second.account).people.approve(id, { signal });
     }),
   );
-}
-
-/** The identifiers that let doctors find a patient by name. */
-async function identifiersOf(
-  cast: ScenarioCast,
-  administrator: string,
-  person: ClinicPerson,
-  signal: AbortSignal,
-): Promise<Uint8Array[]> {
-  const { family: familyName, given: givenNames, birthDate } = clinicProfile(person);
-  const identity = { familyName, givenNames, birthDate };
-  const { identities } = cast.client(administrator);
-  return (await identities.check(cast.id(person.account), identity, { signal })).identifiers;
 }
 
 /**

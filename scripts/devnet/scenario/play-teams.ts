@@ -25,12 +25,7 @@ export async function playTeams({ cast, signal }: ScenarioContext): Promise<stri
   ]);
   await addStaff(doctor, practice, desk, 'receptionist', options);
   const profile = { family: 'Vogel', given: 'Erna', birthDate: '1941-03-02', sex: 'female' } as const;
-  const identity = { familyName: profile.family, givenNames: profile.given, birthDate: profile.birthDate };
-  const { identifiers } = await desk.identities.check(desk.keys.id, identity, options);
-  const { patient, card } = await desk.cards.enrol(
-    { profile, identifiers, team: practice, emergency: true },
-    options,
-  );
+  const { patient, card } = await desk.cards.enrol({ profile, team: practice, emergency: true }, options);
   await doctor.createResource(
     {
       resourceType: 'AllergyIntolerance',

@@ -2,7 +2,7 @@
  * The registrar, which is maintained but frozen: networks with care teams enrol patients at a desk instead.
  */
 import { HOUR_MS } from '#base';
-import { derivePersonKeys, equalBytes, recoveryCodeOf, toHex, type PersonKeys } from '#crypto';
+import { derivePersonKeys, recoveryCodeOf, toHex, type PersonKeys } from '#crypto';
 import { birthYearOf, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import { ClientError, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
 import { canonicalJson } from '../format/exact-json.ts';
@@ -87,8 +87,8 @@ export class PatientRegistration implements Registrar {
     }
     const tagged = new Set<string>();
     for (const application of applications) {
-      // The ledger assigns each tag to one patient, so if two applicants have the same tags, only the first
-      // gets them.
+      // The ledger assigns each tag to one patient, so the second of two applicants with the same tags is
+      // checked again when she is approved.
       const tags = (application.identifiers ?? []).map(toHex).join();
       if (tagged.has(tags)) application.identifiers = [];
       tagged.add(tags);
@@ -155,7 +155,7 @@ export class PatientRegistration implements Registrar {
     { client, profile }: Application,
     options: CallOptions,
   ): Promise<Uint8Array[]> {
-    const { identities, nodeId } = this.#init.administrator;
+    const { identities } = this.#init.administrator;
     await identities.ensureKey(options);
     const identity = { familyName: profile.family, givenNames: profile.given, birthDate: profile.birthDate };
     this.#hour.checks += 1;
@@ -164,7 +164,7 @@ export class PatientRegistration implements Registrar {
     const accounts = matches.map(({ person }) => toHex(person));
     this.#hour.matches.set(keyOf(applicant), accounts);
     requireNoDuplicate(applicant, accounts);
-    return matches.some(({ institution }) => equalBytes(institution, nodeId)) ? [] : identifiers;
+    return identifiers;
   }
 
   async #admit(application: Application, options: CallOptions): Promise<void> {
@@ -181,7 +181,7 @@ export class PatientRegistration implements Registrar {
       });
     application.recoveryCode = undefined;
     if ((await administrator.people.find(id, options))?.status === 'pending')
-      await administrator.people.approve(id, { ...options, ...(identifiers.length > 0 && { identifiers }) });
+      await administrator.people.approve(id, { ...options, identifiers });
     if ((await administrator.care.assignment(id, doctor.keys.id, options)) === undefined)
       await administrator.care.assign(id, doctor.keys.id, options);
     // The Patient resource of the request becomes the record's owner.

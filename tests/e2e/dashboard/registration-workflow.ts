@@ -72,13 +72,13 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
       await choose(uiText('administrator.decide.approve'));
       await press(uiText('administrator.decide.submit'));
       if (path === second) {
-        await hear(uiText('administrator.decide.namesake'));
+        await hear(uiText('administrator.decide.twice'));
         await press(uiText('administrator.decide.submit'));
       }
       await hear(uiText('administrator.decided.approved.text'));
     }
-    await navigateAndWait(desk, second.replace('approvals', 'people'));
-    await desk.getByText(uiText('administrator.person.unfindable')).waitFor();
+    await navigateAndWait(desk, '/administrator/people/duplicate-checks');
+    await desk.getByText(uiText('administrator.untagged.checked')).first().waitFor();
   });
 
   it('supports recovery through the administrators with the keyboard alone', () => recover(clinic()));

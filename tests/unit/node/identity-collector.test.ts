@@ -11,10 +11,10 @@ import { backend, id32, node, person, standardConsortium } from '../ledger/conso
 const NORTH = node('north').id;
 const blinded = [blindIdentity(backend, utf8('a name')).blinded];
 
-function oracleOf(state: () => unknown): IdentityOracle {
+function oracleOf(state: () => unknown, rows = rowsInMemory()): IdentityOracle {
   const identityKeys = deriveIdentityKeys(id32('identity'));
   const clock = { now: () => 0 };
-  return new IdentityOracle({ backend, nodeId: NORTH, identityKeys, clock, state, rows: rowsInMemory() });
+  return new IdentityOracle({ backend, nodeId: NORTH, identityKeys, clock, state, rows });
 }
 
 function replyTo(oracle: IdentityOracle, request: Uint8Array): string {
@@ -87,6 +87,29 @@ it('an oracle does not report its own failure as a refusal', () => {
   });
   const request = IdentityOracle.request({ applicant: person('maria').id, blinded });
   expect(() => oracle.answer(NORTH, request)).toThrow('the disk failed');
+});
+
+it('holds back bulk checks while the desks still have 30 of the hour', async () => {
+  const { state } = standardConsortium();
+  const rows = { ...rowsInMemory(), get: () => undefined };
+  const init = { nodeId: NORTH, oracle: oracleOf(() => state, rows), institutions: () => [NORTH], state: () => state };
+  const { id } = person('alice');
+  const answered = async (purpose: string): Promise<number> => {
+    const question = { requester: id, applicant: id, blinded, purpose };
+    const { answers } = await collectIdentities(init, question, new AbortController().signal);
+    return answers.length === 0 ? 0 : 1 + (await answered(purpose));
+  };
+  expect([await answered('bulk'), await answered('check')]).toEqual([210, 30]);
+});
+
+it('lists the patients whom an earlier release approved without tags, once', () => {
+  const { state } = standardConsortium();
+  const { log } = oracleOf(() => state);
+  const office = { id: id32('reader'), role: 'administrator', home: NORTH };
+  log.listStored(() => undefined);
+  log.listStored(() => ['maria', 'tom', 'alice'].map((name) => person(name).id));
+  log.listStored(() => expect.unreachable());
+  expect(log.untagged(office)).toEqual([person('maria').id]);
 });
 
 it('shows emergency searches only to auditors, and unchecked patients only to its own administrators', () => {

@@ -27,6 +27,15 @@ export type ClientEvent =
   | { readonly kind: 'restart'; readonly report: RestartReport }
   | {
       readonly kind: 'error';
-      readonly task: 'check' | 'listener' | 'outbox' | 'reports' | 'keys' | 'shares' | 'merges' | 'restart';
+      readonly task:
+        | 'check'
+        | 'listener'
+        | 'outbox'
+        | 'reports'
+        | 'keys'
+        | 'shares'
+        | 'merges'
+        | 'identities'
+        | 'restart';
       readonly error: unknown;
     };

@@ -1,23 +1,23 @@
-import { equalBytes, fromBase64Url, fromHex } from '#crypto';
-import { readIdentityKey, readPerson, stateKeys } from '#consensus/ledger';
-import {
-  emergencySearchesSchema,
-  identityKeySchema,
-  untaggedPatientsSchema,
-  type IdentityLimit,
-} from '#node/api';
+import { fromHex } from '#crypto';
+import { emergencySearchesSchema, type IdentityLimit } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { throwUnreachable } from '../../network/transport/on-demand.ts';
+import type { PeopleClient } from '../people-client.ts';
 import type { Identity, IdentityBasis } from './identity-input.ts';
 import type { IdentityLookup } from './identity-lookup.ts';
+import type { FinishedCheck, WaitingCheck } from './waiting-checks.ts';
+
+const loadWaiting = () => import('./waiting-checks.ts').catch(throwUnreachable);
 
 /** An existing registration of the same identity. */
 export interface IdentityMatch {
   readonly institution: Uint8Array;
   readonly person: Uint8Array;
   readonly basis: IdentityBasis;
+  /** Present if a further tag matched: that of a former or later surname, or one that she shares with a namesake. */
+  readonly isAlias?: true;
 }
 
 /** The result of a search by name and date of birth. */
@@ -46,46 +46,61 @@ export interface EmergencySearchDay {
 
 /** The result of `identities.check`. */
 export interface IdentityCheck extends IdentitySearch {
-  /** For `people.approve`: the home institution's tags of this identity. */
+  /** The home institution's tags of this identity that nobody else has. Pass them on to save a second check. */
   readonly identifiers: Uint8Array[];
+}
+
+/**
+ * What the duplicate check of an enrolment, approval or correction found. `matches` lists other registrations with her
+ * name and date of birth. It and `unchecked` are empty if no check was needed, as when the caller passed `identifiers`.
+ */
+export interface Findability extends IdentitySearch {
+  /**
+   * Whether a search by name finds her. If the check could not run, as at a `limit`, an administrator's started client
+   * finishes it later. That needs her date of birth.
+   */
+  readonly isFindable: boolean;
 }
 
 /** Checks whether a person is registered at this or another institution (SCHEME 9). */
 export class Identities {
   readonly #connection: Connection;
+  readonly #client: () => PeopleClient;
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, client: () => PeopleClient) {
     this.#connection = connection;
+    this.#client = client;
   }
 
   /** Publishes the node's identity key on the ledger, as one of its administrators. */
   async publishKey(options: CallOptions = {}): Promise<Submitted> {
-    const { api, submission } = this.#connection;
-    const response = await api.get('/identity/key', identityKeySchema, options);
-    const body = { publicKey: fromHex(response.publicKey), signature: fromBase64Url(response.signature) };
-    return await submission.submit('identity.publish', body, options);
+    return await (await this.#lookup()).publishKey(options);
   }
 
   /**
    * Calls `publishKey` unless the ledger has the key. Without it, the institution cannot take part in identity checks.
+   * An administrator's started client calls this by itself.
    */
   async ensureKey(options: CallOptions = {}): Promise<void> {
-    const { keys, nodeId, state } = this.#connection;
-    const id = fromHex(nodeId);
-    const { get } = await state.read([stateKeys.identityKey(id), stateKeys.person(keys.id)], options);
-    // A guest cannot publish her stand-in's key.
-    const isOwnNode = equalBytes(readPerson(get, keys.id)?.home ?? id, id);
-    if (isOwnNode && readIdentityKey(get, id) === undefined) await this.publishKey(options);
+    await (await this.#lookup()).ensureKey(options);
   }
 
   /**
-   * Checks whether a patient who applies or asks to move here is registered at any institution. The query is blinded,
-   * so no node learns her details. Responses are verified against the published keys and the ledger.
+   * Checks whether a patient is registered at any institution, before she is registered here. The calls that register
+   * her check too, but report their matches only afterwards. An administrator passes her id as `applicant`, and a doctor
+   * or member of staff passes their own. The query is blinded, so no node learns her details. With `bulk`, the hourly
+   * limit is reached early enough to leave 30 checks for the institution's desks.
    * @throws ClientError `input-invalid` for bad attributes; `no-access` if the caller's institution returns no tags.
    * If a limit is the reason, the facts have `limit`, `max` and `untilMs`
    */
-  async check(applicant: Uint8Array, identity: Identity, options: CallOptions = {}): Promise<IdentityCheck> {
-    return await (await this.#lookup()).check(applicant, identity, options);
+  async check(
+    applicant: Uint8Array,
+    identity: Identity,
+    options: CallOptions & { readonly bulk?: boolean } = {},
+  ): Promise<IdentityCheck> {
+    const lookup = await this.#lookup();
+    const { tags: _, ...checked } = await lookup.check({ applicant, patient: applicant }, identity, options);
+    return checked;
   }
 
   /**
@@ -109,17 +124,27 @@ export class Identities {
   }
 
   /**
-   * Lists up to 1,000 patients who were enrolled without `identifiers`, as an administrator of the node's
-   * institution. A search by name finds them once `check` and `people.correct` have been called. Once a pilot
-   * of two has grown, its patients are listed too. The list is not proven.
+   * Lists up to 1,000 patients whose duplicate check is unfinished or found an undecided match, as an administrator of
+   * the node's institution. His started client finishes the checks. Once a pilot of two has grown, its patients are
+   * listed too. The list is not proven.
    */
   async untagged(options: CallOptions = {}): Promise<Uint8Array[]> {
-    const { patients } = await this.#connection.api.get(
-      '/identity/untagged',
-      untaggedPatientsSchema,
-      options,
-    );
-    return patients.map((id) => fromHex(id));
+    return (await this.listWaiting(options)).map(({ patient }) => patient);
+  }
+
+  /** @internal */
+  async listWaiting(options: CallOptions = {}): Promise<WaitingCheck[]> {
+    return await (await loadWaiting()).listWaitingChecks(this.#connection, options);
+  }
+
+  /** @internal */
+  async finish(patient: Uint8Array, options: CallOptions = {}): Promise<FinishedCheck | null> {
+    return await (await loadWaiting()).finishCheck(this.#client(), this.#connection, patient, options);
+  }
+
+  /** Returns the pause before the next call. @internal */
+  async finishWaiting(options: CallOptions = {}): Promise<number> {
+    return await (await loadWaiting()).finishWaitingChecks(this.#client(), this.#connection, options);
   }
 
   /** Few applications look people up, so that code is loaded on demand. */

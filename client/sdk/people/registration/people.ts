@@ -26,7 +26,11 @@ import { storeSealedNote } from '../../keys/sealed-note.ts';
 import { uniqueIds } from '../../network/collections.ts';
 import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import type { PeopleClient } from '../people-client.ts';
+import type { Findability } from './identity-matching.ts';
 import type { AcceptedMove, AcceptOptions, MoveOptions } from './moves.ts';
+import { readableProfile } from './readable-profile.ts';
+
+const loadFindable = () => import('./findable.ts').catch(throwUnreachable);
 
 /** The argument of `people.register`. */
 export interface RegisterInit {
@@ -201,7 +205,7 @@ export class People {
   }
 
   /**
-   * The last step of `accept`. Without the `identifiers` from `identities.check`, nobody finds her by name.
+   * Like `accept`, but never stops for a match or a failed check. `identifiers` from `identities.check` replace the check.
    * @throws ClientError `input-invalid` (`move-details-needed`) without `profile`, if her details were corrected after the request
    */
   async receive(
@@ -210,15 +214,15 @@ export class People {
       readonly identifiers?: readonly Uint8Array[];
       readonly profile?: ProfileInit;
     } = {},
-  ): Promise<Submitted> {
+  ): Promise<Submitted & Findability> {
     const { receiveMove } = await import('./moves.ts').catch(throwUnreachable);
     return await receiveMove(this.#client(), this.#connection, person, options);
   }
 
   /**
    * Approves an application, as an administrator of its institution. Doctors, staff and administrators need two
-   * administrators and everybody else needs one; `remaining` is the number still missing. Pass the `identifiers` from
-   * `identities.check` so that a second registration of the patient can be detected.
+   * administrators and everybody else needs one; `remaining` is the number still missing. A patient is made findable by
+   * name. To see her `matches` before you approve, call `identities.check` and pass its `identifiers`.
    *
    * @example
    * const { remaining } = await admin.people.approve(applicant.id);
@@ -226,11 +230,18 @@ export class People {
   async approve(
     person: Uint8Array,
     options: CallOptions & { readonly identifiers?: readonly Uint8Array[] } = {},
-  ): Promise<Submitted & { remaining: number }> {
-    const { submission } = this.#connection;
+  ): Promise<Submitted & Findability & { remaining: number }> {
     const { identifiers } = options;
-    const body = { person, reason: null, ...(identifiers === undefined ? {} : { identifiers }) };
-    const submitted = await submission.submit('person.approve', body, options);
+    const submit = (tags: readonly Uint8Array[]): Promise<Submitted> => {
+      const body = { person, reason: null, ...(tags.length > 0 && { identifiers: tags }) };
+      return this.#connection.submission.submit('person.approve', body, options);
+    };
+    const applicant = await this.find(person, options);
+    const isPatient = applicant?.role === 'patient' && applicant.status === 'pending';
+    const profile = isPatient ? await readableProfile(this.#client(), applicant, options) : null;
+    const { registerFindable } = await loadFindable();
+    const registration = { patient: person, profile, identifiers };
+    const submitted = await registerFindable(this.#connection, registration, submit, options);
     const after = await this.find(person, options);
     if (!after) throw new ClientError('proof-invalid', { what: 'the person is not in the state' });
     const remaining = after.status === 'active' ? 0 : approvalsNeeded(after.role) - after.approvals.length;
@@ -239,15 +250,15 @@ export class People {
 
   /**
    * Replaces the whole profile of a patient, as an administrator of her institution. A founding administrator can also set
-   * her own. Needs rules version 4. If the name or birth date changes, pass the `identifiers` from `identities.check`, or
-   * an empty list; otherwise she is still found under the old details.
+   * her own. Needs rules version 4. A changed name or birth date is checked as in `approve`, and a former surname keeps
+   * finding her. `identifiers` from `identities.check` replace the check, and are needed to keep a lifelong number's tags.
    * @throws ClientError `refused` (`move-waiting`) while a request to move has a copy of the old details
    */
   async correct(
     id: Uint8Array,
     details: ProfileInit,
-    options: CallOptions & { readonly identifiers?: readonly Uint8Array[] } = {},
-  ): Promise<Submitted> {
+    options: CallOptions & { readonly identifiers?: readonly Uint8Array[] | null } = {},
+  ): Promise<Submitted & Findability> {
     const { keys, blocks, state, submission } = this.#connection;
     const profile = completeProfile(details);
     const { get } = await state.read([stateKeys.person(id), STATE.move.key(id)], options);
@@ -267,8 +278,14 @@ export class People {
       profileBlock(this.#connection, { ...whose, administrators, profile }),
       options,
     );
-    const body = { person: id, profile: link, identifiers: options.identifiers ?? null };
-    return await submission.submit('person.correct', body, options);
+    const submit = (identifiers: readonly Uint8Array[] | null): Promise<Submitted> =>
+      submission.submit('person.correct', { person: id, profile: link, identifiers }, options);
+    const { correctFindable } = await loadFindable();
+    // Null keeps her tags, as unchanged details do.
+    const isKept = isOwn || options.identifiers === null;
+    const before = isKept ? profile : await readableProfile(this.#client(), person, options);
+    const correction = { patient: id, profile, before, identifiers: options.identifiers ?? undefined };
+    return await correctFindable(this.#connection, correction, submit, options);
   }
 
   /** Refuses an application; the reason is sealed to the applicant. */

@@ -6,12 +6,15 @@ import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import type { Connection } from '../../network/connection.ts';
 import { readProfileReaders } from '../../network/consortium/roster.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
+import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import { readFindability, registerFindable } from '../../people/registration/findable.ts';
+import type { Findability } from '../../people/registration/identity-matching.ts';
 import { completeProfile, profileBlock, type Profile } from '../../people/registration/profile.ts';
 import { enrolledResource, OWNER_RECORD, ownerResource } from '../../records/patient/owner-resource.ts';
 import type { Records } from '../../records/store/records.ts';
 import { resourceRecord } from '../../records/store/resource-record.ts';
-import type { EnrolInit } from '../cards.ts';
+import type { EnrolInit, EnrolledPatient } from '../cards.ts';
 import { detailsOf } from './patient-details.ts';
 import { forgettingAfterEnrolment, recordAnswer } from './reception.ts';
 import type { RosterEntries } from './roster-entries.ts';
@@ -28,10 +31,10 @@ export async function enrolPatient(
   parts: EnrolmentParts,
   init: EnrolInit,
   options: CallOptions,
-): Promise<{ patient: Uint8Array; card: string }> {
+): Promise<EnrolledPatient> {
   const { connection, keyrings, roster } = parts;
   const { backend, blocks, chainId, state, submission } = connection;
-  const { team, emergency, stay = false, identifiers = [], cardRoot = backend.random(32) } = init;
+  const { team, emergency, stay = false, identifiers, cardRoot = backend.random(32) } = init;
   if (cardRoot.length !== 32) throw new ClientError('input-invalid', { what: 'cardRoot' });
   if (typeof emergency !== 'boolean')
     throw new ClientError('input-invalid', { what: 'emergency must be true or false' });
@@ -39,6 +42,7 @@ export async function enrolPatient(
     throw new ClientError('input-invalid', { what: 'stay must be true, false or { untilMs }' });
   const profile = completeProfile(init.profile);
   const { id: patient, publicKeys: card } = deriveCardKeys(backend, cardRoot);
+  let found: Findability;
   if ((await state.entry(STATE.person, patient, options)) === undefined) {
     const { publicKeys: standIn } = derivePersonKeys(backend, backend.random(32));
     const home = (await state.entry(STATE.team, team, options))?.home;
@@ -51,15 +55,24 @@ export async function enrolPatient(
       about: { id: patient, keys: standIn },
     });
     const stored = await blocks.putRaw(block, options);
-    const body = { patient, card, seal: standIn.seal, profile: stored, identifiers, team, emergency };
-    if (stay === false) await submission.submit('person.enrol', body, options);
-    else {
+    const terms = { patient, card, seal: standIn.seal, profile: stored, team, emergency };
+    const submit = async (tags: readonly Uint8Array[]): Promise<Submitted> => {
+      const body = { ...terms, identifiers: tags };
+      if (stay === false) return await submission.submit('person.enrol', body, options);
       const untilMs = stay === true ? await latestStayEnd(connection, options) : stay.untilMs;
-      await submission.submit('person.enrol-stay', { ...body, untilMs }, options);
-    }
+      return await submission.submit('person.enrol-stay', { ...body, untilMs }, options);
+    };
+    const { matches, unchecked, limit, isYearOnly, isFindable } = await registerFindable(
+      connection,
+      { patient, profile, identifiers },
+      submit,
+      options,
+    );
+    found = { matches, unchecked, ...(limit && { limit }), ...(isYearOnly && { isYearOnly }), isFindable };
   } else {
     const term = await followState(state, (get) => changedTerm(get, patient, init), options);
     if (term) throw new ClientError('input-invalid', { what: `${term} differs from the first attempt` });
+    found = await readFindability(connection, patient, options);
   }
   // The desk's right to record her answer ends with her first keys.
   if (init.alertEmails !== undefined) await recordAnswer(connection, patient, init.alertEmails, options);
@@ -71,7 +84,7 @@ export async function enrolPatient(
     options,
   );
   await roster.update([{ patient, details: detailsOf(ownerResource(patient, profile)) }], options);
-  return { patient, card: encodeCard(chainId, patient, cardRoot) };
+  return { patient, card: encodeCard(chainId, patient, cardRoot), ...found };
 }
 
 /** Starts the patient's first generation and writes her name under it, unless an earlier attempt did. */

@@ -106,14 +106,11 @@ function PatientForm({ detail, onDone }: Props) {
     const missing = missingIdentityErrors(values, t('administrator.correct.missing'));
     setProblems(missing);
     if (missing.length > 0) return;
-    const needsCheck = isRenamed || detail.isUnfindable;
+    const needsCheck = isRenamed || detail.isUnfindable || detail.hasOnlyAliases;
     const answer = needsCheck && !isWarned ? (found ?? (await check.ask())) : found;
     if (needsCheck && !isWarned && !(answer && isClear(answer))) return;
     if (latestMore.current === undefined) return;
-    // Name and birth date must be unique within an institution, so a second patient with the same ones gets
-    // no identifiers.
-    const isTaken = answer?.matches.some(({ institution }) => institution === detail.home) ?? true;
-    const identifiers = isTaken ? [] : (answer?.identifiers ?? []);
+    const identifiers = answer?.identifiers ?? [];
     const corrected = { ...profile, ...values, ...latestMore.current };
     const saved = await save.run({ id, profile: corrected, ...(needsCheck && { identifiers }) });
     if (saved !== undefined) onDone(saved);
@@ -146,7 +143,10 @@ function PatientForm({ detail, onDone }: Props) {
         />
       ))}
       {found === undefined ? null : (
-        <DuplicateMatches found={found} advice={t('administrator.correct.matches')} />
+        <DuplicateMatches
+          found={found}
+          advice={t(found.isHidden ? 'administrator.correct.namesake' : 'administrator.correct.matches')}
+        />
       )}
       {hasFailed ? (
         <>

@@ -124,21 +124,14 @@ function Application(props: VoteProps) {
   );
 }
 
-/**
- * Runs the duplicate check first if it has not run, since only an approval can make a patient findable by
- * name. A match or a failed check must be shown before the approval is signed.
- */
+/** Runs the duplicate check if it has not run. A match or a failed check must be shown before the approval is signed. */
 async function beforeApproval(
   duplicateCheck: DuplicateCheckState,
-  home: string,
 ): Promise<{ identifiers?: Uint8Array[]; warning?: string }> {
   const found = duplicateCheck.hasFailed ? undefined : (duplicateCheck.found ?? (await duplicateCheck.ask()));
   if (found === undefined) return { warning: t('administrator.decide.unasked') };
   const { matches, identifiers } = found;
-  // Identities are unique within an institution, so an applicant who matches an existing patient can be
-  // approved only without identifiers.
-  if (matches.some(({ institution }) => institution === home))
-    return { warning: t('administrator.decide.namesake') };
+  if (found.isHidden) return { warning: t('administrator.decide.namesake') };
   return { identifiers, ...(matches.length === 0 ? {} : { warning: t('administrator.decide.twice') }) };
 }
 
@@ -169,9 +162,7 @@ function VoteForm({
     setProblems(found);
     if (found.length > 0 || choice === undefined) return;
     const { warning, ...known } =
-      choice === 'approve' && duplicateCheck !== undefined
-        ? await beforeApproval(duplicateCheck, detail.home)
-        : {};
+      choice === 'approve' && duplicateCheck !== undefined ? await beforeApproval(duplicateCheck) : {};
     if (!isUnchanged()) return;
     if (warning !== undefined && !problems.some(({ text }) => text === warning))
       return setProblems([{ field: 'choice', text: warning }]);

@@ -82,10 +82,8 @@ function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height
   const duplicateCheck = useDuplicateCheck(detail);
   const [isBlind, setBlind] = useState(false);
   const { found, hasFailed } = duplicateCheck;
-  // Identities are unique within an institution, so a namesake can be accepted only without identifiers.
-  const isNamesake = found?.matches.some(({ institution }) => institution === detail.destination) === true;
   /** The identifiers from the check; none if it failed and the administrator continues without it. */
-  const identifiers = detail.isDuplicate || isNamesake || (isBlind && hasFailed) ? [] : found?.identifiers;
+  const identifiers = detail.isDuplicate || (isBlind && hasFailed) ? [] : found?.identifiers;
   const { id, isStopped, isDue, receiveFromMs } = detail;
   if (isStopped) {
     return <Notice tone="halt" {...titleAndText('administrator.move.stopped')} />;
@@ -110,7 +108,7 @@ function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height
       <Panel title={t('administrator.move.does')}>
         <p>{t('administrator.move.does.text')}</p>
         {detail.isHanded ? null : <p class="soft">{t('administrator.move.refuse')}</p>}
-        {isNamesake ? <Notice tone="wait" text={t('administrator.move.namesake')} /> : null}
+        {found?.isHidden ? <Notice tone="wait" text={t('administrator.move.namesake')} /> : null}
         <ErrorMessage error={act.error} />
         {isDue ? (
           <div class="actions">

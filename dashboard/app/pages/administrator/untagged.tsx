@@ -13,7 +13,7 @@ import { LimitText } from '../common/identity-limit.tsx';
 
 type Outcome = Exclude<CheckOutcome, { kind: 'limit' }>;
 
-/** Patients whose duplicate check failed at the desk, and one button that finishes those checks. */
+/** Patients whose duplicate check is unfinished or found a match, and a button that finishes the checks at once. */
 export function Page() {
   // Patients who need a manual decision stay on the node's list, and would fill every later page.
   const [except, setExcept] = useState<string[]>([]);
@@ -39,7 +39,7 @@ function Checks({ rows, more, onMore }: OutputOf<'administrator.listUntagged'> &
   const [refusal, setRefusal] = useState<Extract<CheckOutcome, { kind: 'limit' }>>();
   const isShown = useRef(true);
   useEffect(() => () => void (isShown.current = false), []);
-  const waiting = rows.filter(({ id }) => outcomes[id] === undefined);
+  const waiting = rows.filter(({ id, isChecked }) => !isChecked && outcomes[id] === undefined);
   const checkAll = async (): Promise<void> => {
     setRefusal(undefined);
     for (const { id } of waiting) {
@@ -81,7 +81,11 @@ function Checks({ rows, more, onMore }: OutputOf<'administrator.listUntagged'> &
               </Link>
             ),
           },
-          { label: t('administrator.untagged.result'), cell: ({ id }) => outcomeText(outcomes[id]) },
+          {
+            label: t('administrator.untagged.result'),
+            cell: ({ id, isChecked }) =>
+              isChecked ? t('administrator.untagged.checked') : outcomeText(outcomes[id]),
+          },
         ]}
       />
       {more === 0 ? null : <p>{t('administrator.untagged.more', { number: numberText(more) })}</p>}

@@ -205,7 +205,7 @@ function PurposeField({
 }
 
 function DuplicateWarning({ found, onAccept }: { found: DuplicateFindings; onAccept: () => void }) {
-  const { matches, unchecked, failure, limit, identifiers } = found;
+  const { matches, unchecked, failure, limit } = found;
   const home = guestHome();
   const isMatch = matches.length > 0;
   return (
@@ -218,9 +218,8 @@ function DuplicateWarning({ found, onAccept }: { found: DuplicateFindings; onAcc
         {failure === null || limit !== null ? null : (
           <p>{home?.isActive ? t('stand-in.desk', { home: home.name }) : t(`desk.unchecked.${failure}`)}</p>
         )}
-        {identifiers.length === 0 ? (
-          <p>{t(isMatch ? 'desk.match.namesake' : 'desk.unchecked.text')}</p>
-        ) : null}
+        {found.isHidden ? <p>{t('desk.match.namesake')}</p> : null}
+        {failure === null ? null : <p>{t('desk.unchecked.text')}</p>}
         <div class="actions">
           <Button kind="secondary" onClick={onAccept}>
             {t(isMatch ? 'desk.match.anyway' : 'desk.unchecked.anyway')}

@@ -10,6 +10,7 @@ import {
   readPerson,
   RULES,
   rulesAt,
+  STATE,
   stateKeys,
   type Get,
   type Person,
@@ -109,6 +110,8 @@ export interface PersonDetail extends ApplicantRow {
    * node key.
    */
   isUnfindable: boolean;
+  /** Whether she has only aliases, as a namesake does. Saving her details then settles her match. */
+  hasOnlyAliases: boolean;
   /** Decisions about or by this person, newest first. */
   history: PastDecision[];
   /** The decisions and assignments beyond the limit. */
@@ -267,10 +270,15 @@ export async function getPerson(
   ]);
   const [recovery, { get, height: headHeight }] = await Promise.all([
     client.recoveries.find(id, options),
-    client.read([stateKeys.identifiersOf(id), stateKeys.formerNodeKeys(), stateKeys.rules()], options),
+    client.read(
+      [stateKeys.identifiersOf(id), STATE.details.key(id), stateKeys.formerNodeKeys(), stateKeys.rules()],
+      options,
+    ),
   ]);
   const rules = rulesAt(get, headHeight + 1);
   const isInCare = found.role === 'patient' && isCaredFor(found, rules);
+  const hasOnlyAliases =
+    readIdentifiers(get, id).length === 0 && Boolean(STATE.details.read(get, id)?.tags.length);
   const senders = entries.map(({ sender }) => sender);
   const who = await lookUpPeople(client, senders, options);
   return {
@@ -288,8 +296,10 @@ export async function getPerson(
     teams,
     older: older === null ? null : older + care.older,
     devices: found.role === 'patient' ? (await client.care.devices(id, options)).length : 0,
+    hasOnlyAliases,
     isUnfindable:
       isInCare &&
+      !hasOnlyAliases &&
       (readIdentifiers(get, id).length === 0 ||
         (await areTagsOlder(
           client,
@@ -419,7 +429,7 @@ export async function voteOnAccount(
   return { height, remaining, state: after?.status ?? 'unknown' };
 }
 
-/** Corrects a patient's details. If `identifiers` is omitted, the existing ones are kept. */
+/** Corrects a patient's details. `identifiers` come from `findIdentityMatches`. */
 export const correctDetails = transaction(
   (
     { client, options },

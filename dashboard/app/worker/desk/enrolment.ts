@@ -2,12 +2,12 @@
  * Enrolment at the desk. Each enrolment is kept as an encrypted draft in this browser until the card is
  * handed over.
  */
-import { deriveCardKeys, encodeCard, equalBytes, toHex } from '#crypto';
+import { deriveCardKeys, encodeCard, toHex } from '#crypto';
 import { ClientError, hasReason, type IdentityLimit, type Profile } from '#client/sdk';
 import { keysOf } from '../browser-store/drafts.ts';
 import { updateKeptCards } from '../browser-store/kept-cards.ts';
 import { institutionNames, ownPerson, parseHexId } from '../directory.ts';
-import { limitOfFailure } from '../identity-limit.ts';
+import { isHiddenByNamesake, limitOfFailure } from '../identity-limit.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { canTakePatients } from '../team/teams.ts';
 import { describeTeams, teamIdsAt } from '../team/team-choices.ts';
@@ -43,7 +43,9 @@ export interface DuplicateFindings {
   /** Why no institution could be checked. */
   failure: 'limit' | 'unavailable' | null;
   limit: IdentityLimit | null;
-  /** Empty if a search by name will not find the new record. */
+  /** See `isHiddenByNamesake`. */
+  isHidden?: true;
+  /** Empty if the check failed or found a namesake here. The enrolment then checks again. */
   identifiers: string[];
 }
 
@@ -52,7 +54,7 @@ export async function findDuplicates(
   profile: Enrolment['profile'],
 ): Promise<DuplicateFindings> {
   const { client, options } = callerOf(context);
-  const { id, home } = await ownPerson(client, options);
+  const { id } = client.keys;
   const identity = { familyName: profile.family, givenNames: profile.given, birthDate: profile.birthDate };
   const names = (found: readonly { institution: Uint8Array }[]): string[] =>
     institutionNames(
@@ -67,16 +69,14 @@ export async function findDuplicates(
       limit = null,
       isYearOnly,
     } = await client.identities.check(id, identity, options);
-    // Name and birth date must be unique within an institution, so a second patient with the same ones gets
-    // no identifiers.
-    const isTaken = matches.some(({ institution }) => equalBytes(institution, home));
     return {
       matches: names(matches),
       unchecked: names(unchecked),
       ...(isYearOnly && { isYearOnly }),
       failure: null,
       limit,
-      identifiers: isTaken ? [] : identifiers.map(toHex),
+      ...((await isHiddenByNamesake({ client, options }, identifiers)) && { isHidden: true }),
+      identifiers: identifiers.map(toHex),
     };
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;

@@ -15,6 +15,7 @@ const identityOf = ({ family, given, birthDate }: typeof ERNA) => ({
   birthDate,
 });
 let region: Awaited<ReturnType<typeof openRegion>>;
+let twin: string;
 
 beforeAll(async () => {
   region = await openRegion();
@@ -25,7 +26,9 @@ beforeAll(async () => {
 it('completes an identity check later, and refers a possible duplicate to the administrator', async () => {
   const { desk, dayNurse, network, patient, practice } = region;
   const office = contextOf(administratorsAt(network, 0)[0]!, 'administrator');
-  const twin = toHex((await desk.cards.enrol({ profile: ERNA, team: practice, emergency: false })).patient);
+  network.identity.away = [1, 2, 3];
+  twin = toHex((await desk.cards.enrol({ profile: ERNA, team: practice, emergency: false })).patient);
+  network.identity.away = [];
   const listed = async () => (await listUntagged(office)).rows.map(({ id }) => id);
   expect(await listed()).toEqual([twin, toHex(patient)]);
   expect(await administratorsAt(network, 1)[0]!.identities.untagged()).toEqual([]);
@@ -35,7 +38,10 @@ it('completes an identity check later, and refers a possible duplicate to the ad
   expect(await finishCheck(office, { id: toHex(patient) })).toEqual({ kind: 'done', institutions: [] });
   expect(await finishCheck(office, { id: twin })).toEqual({ kind: 'match', institutions: ['institution 0'] });
   expect(await listed()).toEqual([twin]);
-  expect((await findPatient(contextOf(dayNurse), ERNA)).found).toMatchObject([{ id: toHex(patient) }]);
+  expect((await findPatient(contextOf(dayNurse), ERNA)).found).toMatchObject([
+    { id: toHex(patient) },
+    { id: twin },
+  ]);
 });
 
 it('lets the desk enrol at another member, and leaves the check to its own administrators', async () => {
@@ -72,7 +78,7 @@ it('enrols somebody by a year of birth, and says that full dates were not compar
   const byDate = await dayNurse.identities.find(identityOf(ERNA));
   expect([byDate.isYearOnly, byDate.matches.map(({ person }) => person)]).toEqual([
     undefined,
-    [region.patient],
+    [region.patient, fromHex(twin)],
   ]);
   const office = administratorsAt(network, 0)[0]!;
   expect(await office.profiles.of((await office.people.find(patient))!)).toMatchObject({
@@ -99,7 +105,7 @@ it('reports the daily search limit, does not count an enrolment’s check agains
   expect(await findPatient(doctor, NILS)).toMatchObject({ found: [{}], limit });
   expect(await findPatient(doctor, { ...NILS, given: 'Nil' })).toMatchObject({ found: [], limit });
 
-  const found = { found: [{ id: toHex(patient) }], unchecked: [], limit: null };
+  const found = { found: [{ id: toHex(patient) }, { id: twin }], unchecked: [], limit: null };
   expect(await findPatient(doctor, { ...ERNA, isEmergency: true })).toMatchObject(found);
   const auditor = await registerAndApprove(network, 'auditor', 'auditor', 2);
   expect(await auditor.identities.emergencySearches()).toMatchObject([

@@ -40,7 +40,9 @@ beforeEach(async () => {
   pia = network.client(network.person('pia'));
   her = contextOf(pia);
   await pia.people.register({ role: 'patient', home: network.nodes[0]!.id, profile: PROFILE });
+  network.identity.away = [1, 2, 3];
   await clients[0]!.people.approve(pia.keys.id);
+  network.identity.away = [];
 });
 
 const viewOf = () => patientCalls['patient.getInstitution'](her);

@@ -60,7 +60,7 @@ it('keeps a doctor’s emergency search quota separate from ordinary searches an
   });
   const commit = (kind: string, sender: Uint8Array) =>
     oracle.committed(
-      { kind, sender, body: { identifiers: [sender, sender] } } as unknown as Transaction,
+      { kind, sender, body: { patient: sender, identifiers: [sender, sender] } } as unknown as Transaction,
       nowMs,
       network.height,
     );

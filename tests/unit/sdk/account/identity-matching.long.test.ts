@@ -7,6 +7,7 @@ import {
   type Identity,
 } from '../../../../client/sdk/people/registration/identity-input.ts';
 import type { PhrClient } from '#client/sdk';
+import { readIdentifiers } from '#consensus/ledger';
 import { blindIdentity, evaluateIdentities, identityTags, witnessedTag } from '#crypto/identity';
 import { decodeTransaction, stateKeys } from '#consensus/ledger';
 import { decodeBlock } from '#consensus';
@@ -76,7 +77,7 @@ describe('identity matching across institutions', () => {
     });
   });
 
-  test('finds a patient by her lifelong number after a name change, and the ledger refuses a duplicate at her own institution', async () => {
+  test('finds a patient by her lifelong number after a name change, and gives a duplicate at her own institution none of her tags', async () => {
     const pia = await approveChecked('pia', 0, { ...PIA, number: NUMBER });
     const married = { familyName: 'Meier', givenNames: 'Pia', birthDate: '1961-03-09' };
     const number = { country: 'ch', value: '7561234567897' };
@@ -85,7 +86,9 @@ describe('identity matching across institutions', () => {
     expect(matches).toEqual([{ institution: network.nodes[0]!.id, person: pia, basis: 'number' }]);
     const home = await apply('pia again', 0);
     const { identifiers } = await administrators[0]!.identities.check(home, { ...PIA, number });
-    const approval = administrators[0]!.people.approve(home, { identifiers });
+    expect(identifiers).toEqual([]);
+    const taken = readIdentifiers((key) => network.state.get(key), pia);
+    const approval = administrators[0]!.people.approve(home, { identifiers: taken });
     expect(await failureCode(approval)).toBe('identifier-taken');
   });
 

@@ -77,7 +77,8 @@ describe('a pilot of two', () => {
   it('refunds the whole check of an enrolment, and asks for no second one', async () => {
     for (let i = 0; i < IDENTITY_SEARCHES_PER_DAY / 2; i++)
       expect((await gp.identities.find(IDENTITY)).limit).toBeUndefined();
-    expect(await office().identities.untagged()).toEqual([]);
+    // Maria gave no date of birth.
+    expect(await office().identities.untagged()).toEqual([maria.keys.id]);
   });
 
   it('has not grown until its key, shares, deposits and copies have followed the vote', async () => {
@@ -113,7 +114,7 @@ describe('a pilot of two', () => {
     const check = () => finishCheck(benchWorkerContext(office(), 'administrator'), { id: toHex(patient) });
     // The newcomers cannot be witnesses before they have published their keys.
     await check();
-    expect(await office().identities.untagged()).toEqual([patient]);
+    expect(await office().identities.untagged()).toEqual([maria.keys.id, patient]);
     for (const node of [2, 3]) await office(node).identities.ensureKey();
     const missed = await findWithoutFounder();
     expect(missed.matches).toEqual([]);

@@ -104,7 +104,7 @@ it('lets a false name lock nobody out, names its sender, and erases names and no
   expect(lines.find(({ kind }) => kind === 'person.details')?.actor).toEqual(desk.keys.id);
 
   const anna = await s.enrol('Anna', { profile: { ...profile, family: 'Sand' } }, s.east);
-  expect(await s.findByName(anna)).toEqual([anna.patient]);
+  expect(await s.findByName(anna)).toEqual([anna.patient, patient]);
   expect([await foundAs(anna.profile), s.network.blocks.has(String(note))]).toEqual([[toHex(patient)], true]);
   await eraseAccount(s.network, bo);
   expect([await foundAs(anna.profile), s.network.blocks.has(String(note))]).toEqual([[], false]);
