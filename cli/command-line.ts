@@ -8,6 +8,7 @@ import {
   UsageError,
   type CliIo,
   type Command,
+  type CommandContext,
   type ExitCode,
   type OptionSpec,
   type TextStyle,
@@ -22,6 +23,8 @@ export interface CommandLine {
   readonly description: string;
   readonly version?: string;
   readonly commands: readonly Command[];
+  /** Completes the options of a command before it runs. */
+  prepare?(command: Command, context: CommandContext): Promise<Options>;
   describeError(error: unknown): ErrorReport;
 }
 
@@ -51,7 +54,8 @@ export async function runCommandLine(
   const program = buildProgram(line, async (command, parsed) => {
     if (command.isService) terminal.startServiceLog?.();
     checkSiblingOptions(parsed, io);
-    const options = new Options(optionValues(command, parsed, argv, io.cwd), io.cwd);
+    const given = new Options(optionValues(command, parsed, argv, io.cwd), io.cwd);
+    const options = (await line.prepare?.(command, { options: given, io })) ?? given;
     exitCode = (await command.run?.({ options, positionals: parsed.args, io })) ?? EXIT.ok;
   });
   let current = program;

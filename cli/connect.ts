@@ -148,11 +148,21 @@ export async function openPersonClient(context: CommandContext, stores?: Offline
   return await signIn();
 }
 
+const signedIn = new WeakMap<Options, PhrClient>();
+
+/** Makes a command with these options use this client, so that the user signs in only once. */
+export function reuseSignIn(options: Options, client: PhrClient): Options {
+  signedIn.set(options, client);
+  return options;
+}
+
 /** Reads the options and the credential once. The returned function contacts the node, and can be repeated. */
 export async function prepareSignIn(
   { options, io }: CommandContext,
-  stores: OfflineStores = {},
+  stores?: OfflineStores,
 ): Promise<() => Promise<PhrClient>> {
+  const known = stores === undefined && signedIn.get(options);
+  if (known) return () => Promise.resolve(known);
   const node = parseNodeOrigin(options.requiredText('node'));
   // Validate the option before reading a key or contacting a node.
   retryTimeoutOption(options);

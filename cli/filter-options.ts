@@ -6,7 +6,9 @@ import type { Options } from './options.ts';
 /** The years that `--to` covers when `--from` is omitted: the longest possible range. */
 const YEARS_BACK = 99;
 
-export const PATIENT_OPTION = { '--patient <id>': 'the patient (default: you)' };
+export const PATIENT_OPTION = {
+  '--patient <id>': "the patient's account number, or your practice's number for them (default: you)",
+};
 export const MONTH_OPTIONS = {
   '--from <YYYY-MM>': 'first month; records without a month are always included (default: all)',
   '--to <YYYY-MM>': 'last month',

@@ -16,7 +16,7 @@ import { mergeCommand } from './merge.ts';
 
 const OPTIONS = { ...JSON_OPTION, ...PERSON_OPTIONS };
 const TEAM_OPTION = {
-  '--team <id>': 'the team, from "phr team list"; needed if you are in several',
+  '--team <team>': 'the name or id of the team, from "phr team list"; needed if you are in several',
 } as const;
 
 export const TEAM_ACTIONS = { list, add, patients };
@@ -70,8 +70,9 @@ Exit codes: 0 every patient has a name; 3 some names are missing.`,
 };
 
 /** People write their own names, which must not begin a row or reorder one. */
-const textOf = (lines: readonly string[]): string =>
-  lines.map((line) => `${line.replaceAll(/[\p{Cc}\p{Bidi_Control}]/gu, ' ')}\n`).join('');
+export const printable = (line: string): string => line.replaceAll(/[\p{Cc}\p{Bidi_Control}]/gu, ' ');
+
+const textOf = (lines: readonly string[]): string => lines.map((line) => `${printable(line)}\n`).join('');
 
 async function list(client: PhrClient, args: CommandArgs): Promise<ExitCode> {
   const options = { signal: args.io.signal };
@@ -140,10 +141,14 @@ async function patients(client: PhrClient, args: CommandArgs): Promise<ExitCode>
   return missing.length > 0 ? EXIT.degraded : EXIT.ok;
 }
 
-async function chosenTeam(client: PhrClient, args: CommandArgs): Promise<Uint8Array> {
-  const named = args.options.id('team');
-  if (named !== undefined) return named;
-  const [only, ...others] = await client.teams.mine({ signal: args.io.signal });
+/** The team that `--team` names, or else the user's only one. @throws UsageError */
+export async function chosenTeam(client: PhrClient, args: CommandArgs): Promise<Uint8Array> {
+  const named = args.options.text('team');
+  if (named !== undefined && /^[0-9a-f]{64}$/.test(named)) return fromHex(named);
+  const mine = await client.teams.mine({ signal: args.io.signal });
+  const [only, ...others] = mine.filter(({ name }) => name.toLowerCase() === (named ?? name).toLowerCase());
+  if (named !== undefined && (only === undefined || others.length > 0))
+    throw new UsageError('--team takes the name or id of one of your teams, as "phr team list" shows them');
   if (only === undefined) throw new UsageError('you are not in a care team');
   if (others.length > 0) throw new UsageError('you are in several teams: choose one with --team');
   return only.id;

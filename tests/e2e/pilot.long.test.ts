@@ -2,7 +2,9 @@
  * Runs the commands of docs/PILOT.md from the packed file up to a network of four, with all clinics on loopback and
  * without root; systemd.long.test.ts runs the founding as written. The SDK stands in for the steps on the pages.
  */
+import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
@@ -12,6 +14,7 @@ import { connect, createAccount, type NodeStatus, type PhrClient } from '#client
 import { finishCheck, listUntagged } from '../../dashboard/app/worker/administrator/untagged.ts';
 import { foundTeam } from '../../scripts/devnet/found-team.ts';
 import { benchWorkerContext } from '../bench/dashboard/worker-context.ts';
+import { chartAt, identityAt } from '../unit/cli/practice-export.ts';
 import { ROOT, UserShell } from './support/installed-package.ts';
 import { OperatorShell } from './support/operator-shell.ts';
 
@@ -127,7 +130,7 @@ async function administratorsOf(name: string): Promise<PhrClient[]> {
   return administrators;
 }
 
-async function register(name: string, role: 'patient' | 'doctor', at: string): Promise<PhrClient> {
+async function register(name: string, role: 'patient' | 'doctor' | 'staff', at: string): Promise<PhrClient> {
   const profile = { family: MARIA.familyName, given: name, birthDate: MARIA.birthDate };
   const credential = { name, passphrase: PASSPHRASE };
   return (await createAccount({ ...nodeOf(at), role, profile, credential })).client;
@@ -205,14 +208,59 @@ it('two clinics found a pilot, after one has started with the wrong genesis', ST
 it('a patient of one clinic shares a record with a doctor of the other', STEP, async () => {
   const [[north], east] = [await administratorsOf('north'), await administratorsOf('east')];
   maria = await register('maria', 'patient', 'north');
-  const { identifiers } = await north!.identities.check(maria.keys.id, MARIA);
-  await north!.people.approve(maria.keys.id, { identifiers });
+  await north!.people.approve(maria.keys.id);
   bob = await register('bob', 'doctor', 'east');
   for (const administrator of east) await administrator.people.approve(bob.keys.id);
   await maria.chart().create(allergy('Penicillin'));
   const expiresAtMs = Date.now() + 86_400_000;
   ({ grant } = await maria.chart().share({ delegate: bob.keys.id, categories: ['allergy'], expiresAtMs }));
   expect((await bob.chart({ grant }).search()).entries).toHaveLength(1);
+});
+
+it('a practice gets a team, its patients and a feed, and shares a chart', STEP, async () => {
+  const [shell, office] = [shellOf('north'), await administratorsOf('north')];
+  const [lead, partner, feed] = [
+    await register('lead', 'doctor', 'north'),
+    await register('partner', 'doctor', 'north'),
+    await register('feed', 'staff', 'north'),
+  ];
+  for (const { keys } of [lead, partner, feed])
+    for (const administrator of office) await administrator.people.approve(keys.id);
+  const team = await foundTeam('Practice', office, [lead, partner], {});
+  await lead.teams.addMembers(team, [feed.keys.id], { job: 'program' });
+  words['TEAM'] = 'Practice';
+  await shell.run('mkdir export');
+  const entry = chartAt(0).map((resource) => ({ resource }));
+  shell.write('export/0.json', JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry }));
+  shell.write('code', lead.account.recoveryCode());
+  await follow('Bring in its patients', { lead: ['north'] });
+  const [{ patient }] = (await partner.roster.list(team)).entries;
+  expect((await bob.identities.find(identityAt(0))).matches).toMatchObject([{ person: patient }]);
+
+  shell.write('code', feed.account.recoveryCode());
+  const port = portOf('north') + 2;
+  await follow('Connect the laboratory', { feed: ['north'] }, async (name, line) => {
+    if (!line.startsWith('phr fhir')) return await run(name, line);
+    shell.start(`${commandAt(name, line).replace('2575', String(port))} --port ${port + 1}`);
+  });
+  await expect.poll(() => String(shell.read('output.log')), WAIT).toContain(String(port));
+  const now = `${new Date().toISOString().replaceAll(/\D/g, '').slice(0, 14)}+0000`;
+  const segments = [
+    `MSH|^~\\&|LAB|NORTH|PHR|NORTH|${now}||ORU^R01|K1|P|2.5.1`,
+    'PID|1||P-0^^^CLINIC^MR||Lunde^Anna||19400102',
+    `OBR|1||K1|2823-3^Potassium^LN|||${now}`,
+    'OBX|1|NM|2823-3^Potassium^LN||7.2|mmol/L^^UCUM|3.5-5.1|HH|||F',
+  ];
+  const socket = createConnection(port, '127.0.0.1');
+  socket.write(`\v${segments.join('\r')}\r\u001C\r`);
+  expect(String(await once(socket, 'data'))).toContain('MSA|AA');
+  socket.destroy();
+  const results = async () => (await partner.chart({ patient }).search({ type: 'Observation' })).entries;
+  await expect.poll(results, WAIT).toHaveLength(2);
+
+  const terms = { delegate: bob.keys.id, categories: ['allergy'], expiresAtMs: Date.now() + 86_400_000 };
+  const shared = await lead.chart({ patient }).share(terms);
+  expect((await bob.chart({ grant: shared.grant }).search()).entries).toHaveLength(1);
 });
 
 it.each(['south', 'west'])('%s joins', STEP, async (name) => {

@@ -104,7 +104,9 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
         : 'its accounts were left out; if this node made the backup, --own-accounts restores them\n',
     );
   io.out('a FHIR server or a gateway has its own backup: restore it with --options\n');
-  io.out('if other members have lost their data too, "phr status" will ask for "phr recover"\n');
+  io.out(
+    'in a pilot of two, or if other members have lost their data too, "phr status" will ask for "phr recover"\n',
+  );
   if (aside !== null)
     io.out(`the previous data is in ${aside}, which the node deletes once its own data is complete\n`);
   return EXIT.ok;

@@ -41,6 +41,7 @@ interface FileImport {
   readonly patientId: string;
   readonly file: ImportInputFile;
   readonly isAlone: boolean;
+  readonly onReport?: ((report: ImportReport) => void) | undefined;
 }
 
 export function answerMemoryOf(
@@ -172,7 +173,7 @@ async function findLateEntries({ io }: CommandArgs, chart: Chart): Promise<Parti
 
 async function store(
   args: CommandArgs,
-  { chart, patientId, file, isAlone }: FileImport,
+  { chart, patientId, file, isAlone, onReport }: FileImport,
   { init: answered, people }: FileReading,
   checkpoint: Checkpoint | undefined,
 ): Promise<ImportReport> {
@@ -218,7 +219,8 @@ async function store(
     throw error;
   } finally {
     display.end();
-    if (report !== undefined) {
+    if (report !== undefined && onReport) onReport(report);
+    else if (report !== undefined) {
       const [json, ms] = [reportJson(report), Math.round(performance.now() - begun)];
       const { shares: late = [], pregnancies = [] } = report.isDone ? await findLateEntries(args, chart) : {};
       for (const { id } of pregnancies) io.err(formatNewPregnancy(toHex(id), options.text('patient')));

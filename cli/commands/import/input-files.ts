@@ -40,7 +40,7 @@ type LocalFile = FolderFile & { readonly path: string; readonly argument: Argume
 
 const FILES_MAX = 100_000;
 /** The files that an import keeps beside its input. */
-const OWN_FILES = /\.phr-(?:checkpoint|imported)(?:\.new)?$/;
+export const OWN_FILES = /\.phr-(?:checkpoint|imported)(?:\.new)?$/;
 
 /**
  * Lists the inputs given on the command line. All arguments are sorted together, as an archive of them would be. Each

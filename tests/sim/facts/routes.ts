@@ -7,7 +7,7 @@ import { zipSync } from 'fflate';
 import { Options } from '#cli';
 import type { ImportAnswers } from '#client/clinical';
 import type { ImportReport } from '#client/sdk';
-import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { importFilesAs } from '../../../cli/commands/import/import-files.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { actAsPatient, changeByForm, changeBySdk, enterByForm, importers } from './chart-routes.ts';
 import { isPatientAct, ROUTES, type Event, type RouteName } from './entrances.ts';

@@ -6,7 +6,7 @@ import { afterAll, expect, it, vi } from 'vitest';
 import { Options } from '#cli';
 import { CATEGORIES } from '#client/clinical';
 import { listAttachedFiles, type PhrClient } from '#client/sdk';
-import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { importFilesAs } from '../../../cli/commands/import/import-files.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import type { ImportReportJson } from '../../../cli/commands/import/report.ts';
 import { FOLDER, FOLDER_DOCUMENTS } from '../clinical/import/document-inputs.ts';

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { Options } from '#cli';
 import { CodedError } from '#base';
-import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { importFilesAs } from '../../../cli/commands/import/import-files.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { parseImportOptions } from '../../../cli/commands/import/options.ts';
 import { optionFor } from '../../../cli/commands/import/questions.ts';

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { Options } from '#cli';
 import { emptyProfile, OWNER_RECORD, type PhrClient } from '#client/sdk';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
-import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { importFilesAs } from '../../../cli/commands/import/import-files.ts';
 import { openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-ask-'));

@@ -4,7 +4,7 @@ import { zipSync } from 'fflate';
 import { beforeAll, expect, it } from 'vitest';
 import { Options } from '#cli';
 import type { PhrClient } from '#client/sdk';
-import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { importFilesAs } from '../../../cli/commands/import/import-files.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { parseImportOptions } from '../../../cli/commands/import/options.ts';
 import { formatPersonOutcome, openImportFile } from '../../../cli/commands/import/preview.ts';

@@ -20,7 +20,7 @@ import { CATEGORIES } from '#client/clinical';
 import { listAttachedFiles, writeOwnerOnce } from '#client/sdk';
 import { runExport } from '../../../cli/commands/export/run.ts';
 import { FileSpool } from '../../../cli/commands/export/spool.ts';
-import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { importFilesAs } from '../../../cli/commands/import/import-files.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { openJournalFile } from '../../../cli/commands/import/undo-journal.ts';
 import { writeFileAtomically } from '../../../cli/files/atomic-write.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { Options } from '#cli';
 import { toHex } from '#crypto';
-import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { importFilesAs } from '../../../cli/commands/import/import-files.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { openClinic, registerAndApprove } from '../sdk/support/clinic.ts';
 import { afterBlocks, pulseTable, storedIds } from '../sdk/support/imports.ts';

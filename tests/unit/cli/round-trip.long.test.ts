@@ -17,7 +17,7 @@ import {
 import { openAttached, resourceRecord, type PhrClient } from '#client/sdk';
 import { toHex, utf8 } from '#crypto';
 import type { ExportFormat } from '../../../cli/commands/export/run.ts';
-import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { importFilesAs } from '../../../cli/commands/import/import-files.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import type { ImportReportJson } from '../../../cli/commands/import/report.ts';
 import { writeFileAtomically } from '../../../cli/files/atomic-write.ts';

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { Options } from '#cli';
 import { utf8 } from '#crypto';
 import { IMPORT_FORMATS, withAnswer, type ImportFormat } from '#client/clinical';
-import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { importFilesAs } from '../../../cli/commands/import/import-files.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { formatOpenQuestions } from '../../../cli/commands/import/questions.ts';
 import { workbook } from '../clinical/import/workbook-inputs.ts';

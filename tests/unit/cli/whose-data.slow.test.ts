@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { Options } from '#cli';
 import { toHex } from '#crypto';
-import { importFilesAs } from '../../../cli/commands/import/command.ts';
+import { importFilesAs } from '../../../cli/commands/import/import-files.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import { Census } from '../../../servers/hl7/census.ts';
 import { World } from '../../sim/lifetimes/world.ts';

@@ -1,13 +1,15 @@
 /** Enrols a patient at the desk; see `Cards.enrol`. Loaded on demand. */
 import { deriveCardKeys, derivePersonKeys, encodeCard, equalBytes, recordIdOf } from '#crypto';
-import { isEnrolling, readCare, readWriters, standing, STATE, type Get } from '#consensus/ledger';
+import { findMember, isEnrolling, readCare, readWriters, standing, STATE, type Get } from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
 import type { Keyrings } from '../../keys/keyring/keyring.ts';
+import { readTeamRoster } from '../../keys/team-keys/team-roster.ts';
 import type { Connection } from '../../network/connection.ts';
 import { readProfileReaders } from '../../network/consortium/roster.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import { tolerateFailure } from '../../network/transport/tolerate-failure.ts';
 import { readFindability, registerFindable } from '../../people/registration/findable.ts';
 import type { Findability } from '../../people/registration/identity-matching.ts';
 import { completeProfile, profileBlock, type Profile } from '../../people/registration/profile.ts';
@@ -15,6 +17,7 @@ import { enrolledResource, OWNER_RECORD, ownerResource } from '../../records/pat
 import type { Records } from '../../records/store/records.ts';
 import { resourceRecord } from '../../records/store/resource-record.ts';
 import type { EnrolInit, EnrolledPatient } from '../cards.ts';
+import type { TeamworkClient } from '../teamwork-client.ts';
 import { detailsOf } from './patient-details.ts';
 import { forgettingAfterEnrolment, recordAnswer } from './reception.ts';
 import type { RosterEntries } from './roster-entries.ts';
@@ -25,6 +28,7 @@ interface EnrolmentParts {
   readonly keyrings: Keyrings;
   readonly records: Records;
   readonly roster: RosterEntries;
+  readonly teams: TeamworkClient['teams'];
 }
 
 export async function enrolPatient(
@@ -48,6 +52,7 @@ export async function enrolPatient(
     const home = (await state.entry(STATE.team, team, options))?.home;
     const administrators = home && (await readProfileReaders(connection, home, options));
     if (administrators === undefined) throw new ClientError('not-found', { what: 'team' });
+    await renewDueKey(parts, team, options);
     const block = profileBlock(connection, {
       role: 'patient',
       administrators,
@@ -85,6 +90,21 @@ export async function enrolPatient(
   );
   await roster.update([{ patient, details: detailsOf(ownerResource(patient, profile)) }], options);
   return { patient, card: encodeCard(chainId, patient, cardRoot), ...found };
+}
+
+/** While a team's key is due, as after a restore, no name reaches its list. Only a lead can renew it. */
+async function renewDueKey(
+  { connection, teams }: EnrolmentParts,
+  team: Uint8Array,
+  options: CallOptions,
+): Promise<void> {
+  const { keys, state } = connection;
+  const isDue = await followState(
+    state,
+    (get) => findMember(get, team, keys.id)?.isLead && readTeamRoster(get, team, [])?.needsNewKey,
+    options,
+  );
+  if (isDue) await teams.renewKey(team, options).catch(tolerateFailure(options));
 }
 
 /** Starts the patient's first generation and writes her name under it, unless an earlier attempt did. */

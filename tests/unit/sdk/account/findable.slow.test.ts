@@ -3,6 +3,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import type { ProfileInit } from '#client/sdk';
 import { identityOf, Scene } from '../moves/scene.ts';
+import { registerAndApprove } from '../support/clinic.ts';
 
 let s: Scene;
 beforeAll(async () => {
@@ -87,6 +88,16 @@ it('never holds up a registration, finishes its check later, and keeps a late ma
   const { length: asked } = s.network.identity.asked;
   await admin.identities.finishWaiting();
   expect(s.network.identity.asked).toHaveLength(asked);
+});
+
+it('puts her name on the team’s list although its key was due', async () => {
+  const { doctor, team, admin } = s.west;
+  const leaver = await registerAndApprove(s.network, 'leaver', 'doctor', 3);
+  await doctor.teams.addMembers(team, [leaver.keys.id]);
+  await admin.people.suspend(leaver.keys.id);
+  expect(await doctor.teams.keyStatus(team)).toMatchObject({ isDue: true });
+  await enrol(born('Hanna'), s.west);
+  expect(await doctor.roster.list(team)).toMatchObject({ entries: [{ given: 'Hanna' }], missing: [] });
 });
 
 it('says that a namesake is not findable before rules version 8', async () => {
