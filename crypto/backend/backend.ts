@@ -37,7 +37,7 @@ export interface SignatureKeyPair {
   readonly secretKey: Uint8Array;
 }
 
-/** Ed25519 (RFC 8032), with the same strict verification in both backends: see `ed25519-strict.ts`. */
+/** Ed25519 (RFC 8032), with the same strict verification in both backends: see `crypto/backend/ed25519-strict.ts`. */
 export interface Signatures {
   keyPair(seed: Uint8Array): SignatureKeyPair;
   /** 64 bytes, deterministic. */

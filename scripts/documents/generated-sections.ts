@@ -18,7 +18,8 @@ const GENERATED_SECTIONS: Readonly<Record<string, Readonly<Record<string, () => 
   'docs/ERRORS.md': { codes: errorTables },
   'docs/CONFIGURATION.md': { configuration: settingTable },
   'docs/reference/NODE.md': { sessions: sessionTable, sizes: sizeTable },
-  'docs/SDK-REFERENCE.md': { exports: sdkReference },
+  'docs/SDK-REFERENCE.md': { exports: () => sdkReference().calls },
+  'docs/SDK-TYPES.md': { types: () => sdkReference().types },
 };
 /** This document is generated as a whole. */
 const OPENAPI = 'docs/openapi.json';
