@@ -12,8 +12,14 @@ export const objectsOf = (value: unknown): JsonObject[] =>
 
 export const textOf = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
-export const numberOf = (value: unknown): number | undefined =>
-  typeof value === 'number' && Number.isFinite(value) ? value : undefined;
+/** The digits of a decimal that the servers keep as written with `JSON.rawJSON`, such as 64.0. */
+const rawDecimalOf = (value: unknown): string | undefined =>
+  isObject(value) && Object.getPrototypeOf(value) === null ? textOf(value['rawJSON']) : undefined;
+
+export function numberOf(value: unknown): number | undefined {
+  const number = typeof value === 'number' ? value : Number(rawDecimalOf(value));
+  return Number.isFinite(number) ? number : undefined;
+}
 
 /** Looks up an untrusted key among a table's own properties, so that `constructor` finds nothing. */
 export const lookupOwn = <T>(table: Readonly<Record<string, T>>, key: string): T | undefined =>
