@@ -24,7 +24,20 @@ const severityOf = (reaction: JsonObject): number => SEVERITY.indexOf(firstConce
 const DEADLY = /anaphyla|shock|schock|\bchoc\b|angio.?(o?)edem|quincke|stevens|lyell|epidermal necrolysis/i;
 
 /** The reactions, most severe first, in case the reader sees only the first. */
-export function allergyReactions(allergy: JsonObject, language: string, context?: RecordContext): Phrase[] {
+const allergyReactions = (allergy: JsonObject, language: string, context?: RecordContext): Phrase[] =>
+  rankedReactions(allergy, language, context).map(({ text }) => text);
+
+/** The first reaction, and the others unless their source grades them as mild or moderate. */
+export const worstReactions = (allergy: JsonObject, context: RecordContext): Phrase[] =>
+  rankedReactions(allergy, context.language, context)
+    .filter(({ severity }, i) => i === 0 || (SEVERITY[severity] ?? 'severe') === 'severe')
+    .map(({ text }) => text);
+
+function rankedReactions(
+  allergy: JsonObject,
+  language: string,
+  context?: RecordContext,
+): { severity: number; text: Phrase }[] {
   const reactions = objectsOf(allergy['reaction']);
   const substances = reactions.map(({ substance }) => conceptName(substance, language));
   const hasSeveral = notSaidIn('', substances).length > 1;
@@ -42,6 +55,7 @@ export function allergyReactions(allergy: JsonObject, language: string, context?
         : joinPhrases([...signs, ...notSaidIn(joinPhrases(signs), [description])]);
       const word = SEVERITY[severity];
       return {
+        severity,
         rank:
           severity +
           (DEADLY.test(JSON.stringify([reaction['manifestation'], names])) ? SEVERITY.length + 1 : 0),
@@ -55,7 +69,7 @@ export function allergyReactions(allergy: JsonObject, language: string, context?
     })
     .toSorted((a, b) => b.rank - a.rank)
     .filter(({ text }) => !isEmptyPhrase(text))
-    .map(({ substance, text }) => joinPhrases([substance, text], ': '));
+    .map(({ severity, substance, text }) => ({ severity, text: joinPhrases([substance, text], ': ') }));
 }
 
 /** Ranks the risk of the next exposure, for ordering allergies in the banner. */

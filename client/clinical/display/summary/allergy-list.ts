@@ -4,7 +4,7 @@ import type { RecordContext } from '../../meaning/record-context.ts';
 import { identityWarnings } from '../identity-warnings.ts';
 import { headPhrase } from '../line.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
-import { allergyDoubt, allergyReactions, allergyRiskRank } from '../resources/allergy.ts';
+import { allergyDoubt, allergyRiskRank, worstReactions } from '../resources/allergy.ts';
 import {
   comparable,
   contentPhrase,
@@ -61,7 +61,7 @@ export function buildAllergyList(entries: readonly Entry[], sourcesOf: SourceNam
   return { items, omitted: omitted.map((entry) => omit(entry)) };
 }
 
-/** The short form for the banner: the substance, its risk, how certain it is, and each entry's worst reaction. */
+/** The short form for the banner: the substance, its risk, how certain it is, and each entry's worst reactions. */
 export function shortAllergyPhrase(main: Item, context: RecordContext): Phrase {
   const entries = ownEntries(main).filter((entry) => isCurrent(entry) || !mayBeOtherPatient(entry.resource));
   const current = entries.filter(isCurrent);
@@ -87,7 +87,7 @@ export function shortAllergyPhrase(main: Item, context: RecordContext): Phrase {
     disputed,
   ]);
   const reactions = distinctPhrases(
-    current.map(({ resource }) => allergyReactions(resource, context.language, context)[0] ?? ''),
+    current.flatMap(({ resource }) => worstReactions(resource, context)),
   );
   const aside = joinPhrases([risk, joinPhrases(reactions, '; ')], ': ');
   const isUnnamed = comparable(name) === comparable(keyedPhrase('unnamed'));
