@@ -177,7 +177,7 @@ async function openResults(
   };
   for (const record of around) {
     const report = parseRecordResource(record);
-    if (report?.resourceType !== 'DiagnosticReport') continue;
+    if (!report || !holdsResults(report)) continue;
     const others = linesOf(report, displayContext).filter((line) => !resources.has(line));
     reports.set(report, { id: idOf(record.hit), read: lineOf(report).read, others: others.map(lineOf) });
   }
@@ -217,6 +217,9 @@ export async function withContents<Entry extends WaitingEntry>(
   return { ...entry, read: { ...entry.read, value }, contents, lacksFile };
 }
 
+const holdsResults = (resource: Resource | undefined): boolean =>
+  resource?.resourceType === 'DiagnosticReport' || resource?.['hasMember'] !== undefined;
+
 /** The results of a report or a panel, each followed by its own members. */
 function linesOf(holder: JsonObject, context: RecordContext, lines = new Set<Resource>()): Resource[] {
   for (const reference of objectsOf(holder['result'] ?? holder['hasMember'])) {
@@ -249,10 +252,8 @@ async function openReports(chart: ChartAccess, results: readonly OpenedRecord[])
   const beside = hits.filter(
     ({ timeMs, compartment }) => times.has(timeMs) && months.has(compartment.period),
   );
-  const isReport = (record: OpenedRecord): boolean =>
-    parseRecordResource(record)?.resourceType === 'DiagnosticReport';
   const around = await openHits(allowingGaps(chart), beside.slice(0, RESULTS_OPENED_MAX));
-  const reports = results.filter(isReport);
+  const reports = results.filter((one) => holdsResults(parseRecordResource(one)));
   await openRelatedResults(allowingGaps(chart), reports);
   return [...around, ...reports];
 }
