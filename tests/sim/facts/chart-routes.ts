@@ -2,7 +2,7 @@
 import { toHex } from '#crypto';
 import type { Chart, ChartEntry } from '#client/sdk';
 import { isPatientAct } from './entrances.ts';
-import { resourceRows, shows, type Row } from './rows.ts';
+import { hasValue, resourceRows, shows, type Row } from './rows.ts';
 import type { Sending } from './routes.ts';
 import type { Delivery } from './servers.ts';
 import { isListed } from './topics.ts';
@@ -68,22 +68,28 @@ async function findEntries({
   const { entries } = await scene.session(isPatientAct(event) ? 'patient' : 'doctor').chart.search({});
   // HL7 stores a report and its text as two entries.
   const { topic } = stored!;
-  const isIt = (row: Row): boolean =>
-    shows(row, stored!) || (event !== 'correct' && topic.kind === 'report' && topic.pattern.test(row.text));
   const all = entries.map(({ resource }) => resource);
-  const found = entries.filter(({ resource }) =>
-    resourceRows([resource], all).some((row) => row.state === 'current' && isIt(row)),
-  );
+  const rowsOf = ({ resource }: ChartEntry): Row[] =>
+    resourceRows([resource], all).filter(({ state }) => state === 'current');
+  const times = new Set(entries.flatMap(rowsOf).flatMap((row) => (shows(row, stored!) ? [row.date] : [])));
+  // A report of another time, or with another of the topic's values, is a twin.
+  const isTitle = (row: Row): boolean =>
+    topic.pattern.test(row.text) && !hasValue(row, topic) && (times.size === 0 || times.has(row.date));
+  const isIt = (row: Row): boolean =>
+    shows(row, stored!) || (event !== 'correct' && topic.kind === 'report' && isTitle(row));
+  const found = entries.filter((entry) => rowsOf(entry).some(isIt));
   if (found.length === 0) throw new Error('the chart has no entry to change');
   return found as [ChartEntry];
 }
 
-/** The records of the reports that hold these results, which the doctor reviews with them. */
+/** The records of the reports and panels that hold these results, which the doctor reviews with them. */
 async function reportsOf({ scene }: Sending<unknown>, results: readonly ChartEntry[]): Promise<string[]> {
-  const { entries } = await scene.session('doctor').chart.search({ type: 'DiagnosticReport' });
+  const { entries } = await scene.session('doctor').chart.search({});
   const ids = results.map(({ resource }) => String(resource?.['id']));
   return entries
-    .filter(({ resource }) => ids.some((id) => JSON.stringify(resource?.['result'] ?? []).includes(id)))
+    .filter(({ resource }) =>
+      ids.some((id) => JSON.stringify(resource?.['result'] ?? resource?.['hasMember'] ?? []).includes(id)),
+    )
     .map(({ id }) => toHex(id));
 }
 
@@ -156,12 +162,14 @@ export async function actAsPatient(sending: Sending<unknown>): Promise<Delivery>
     for (const entry of entries) await chart.withhold(entry, { withLine: isListed(wording.topic) });
     return 'stored';
   }
+  const isLeft = async (entry: ChartEntry): Promise<boolean> =>
+    (await chart.search({})).entries.some(({ id }) => toHex(id) === toHex(entry.id));
   for (const entry of entries) {
     // One entry may take the next with it.
-    const { entries: left } = await chart.search({});
-    if (!left.some(({ id }) => toHex(id) === toHex(entry.id))) continue;
-    const { waiting } = await chart.erase(entry, { includeShared: true });
-    if (waiting.length > 0) return 'requested';
+    if (!(await isLeft(entry))) continue;
+    await chart.erase(entry, { includeShared: true });
+    // A clinician's emergency summary may wait although the entry has gone.
+    if (await isLeft(entry)) return 'requested';
   }
   return 'stored';
 }

@@ -128,7 +128,9 @@ export class Model {
     const withheld = line.filter((fact) => fact.withheld === 'yes');
     for (const fact of withheld.length === 0 ? [] : line) {
       const isOnLine = withheld.some((one) => one.state !== 'gone' && areOneLine(one.now!, fact.now!));
-      if (fact.withheld !== 'yes') fact.withheld = isOnLine ? 'yes' : 'maybe';
+      // The colleague reads what he wrote himself.
+      const isHis = fact.first.spellings.includes('author:colleague');
+      if (fact.withheld !== 'yes') fact.withheld = isOnLine && !isHis ? 'yes' : 'maybe';
     }
   }
 

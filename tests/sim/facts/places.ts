@@ -84,7 +84,7 @@ function lineRow(line: string): Row {
 function viewRows(read: ResourceDisplayView | null, excerpt = ''): Row[] {
   if (!read) return [];
   const head = english(read.head);
-  if (STATES_NOTHING.test(head)) return [];
+  if (read.type === 'Medication' || STATES_NOTHING.test(head)) return [];
   const isOthers = read.parts.some(({ name }) => stateIn(english(name)) === 'other');
   const common = {
     state: read.struck ? ('void' as const) : isOthers ? ('other' as const) : stateIn(head),

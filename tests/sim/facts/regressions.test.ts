@@ -130,6 +130,10 @@ const MOVES = [
   'new warfarin #1 20h by fhir-file author:patient drug:referenced; correct warfarin #2 by sdk; undo warfarin by sdk',
   // Her baby's prescription was taken for hers.
   'new ramipril #1 2h of baby by fhir-file',
+  // The banner lacked a reaction that had no grade, beside a severe one.
+  'new latex.2 #1 50h by hl7; new latex #2 50h by hl7 severity:severe',
+  // `$lastn` took a weight of 64.0 for a result without a value, and returned the older one too.
+  'new weight.2 70 by nightly-pull unit:second; new weight 64 by nightly-pull',
 ];
 
 it.each(Object.entries(STORIES))("every place shows %s's facts as they are", async (patient, stories) => {
