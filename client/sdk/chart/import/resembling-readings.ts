@@ -69,8 +69,8 @@ function readingOf(resource: Resource | undefined): Reading | undefined {
   return {
     test: JSON.stringify([resource['code'], resource['specimen']]),
     time,
-    // A stored decimal may keep its trailing zeros.
-    value: quantities.map(({ value }) => Number(JSON.stringify(value))).join('/'),
+    // A stored decimal with trailing zeros is read as a text.
+    value: quantities.map(({ value }) => Number(value)).join('/'),
     unit: textOf(at(quantities[0], 'unit')) ?? '',
   };
 }

@@ -147,6 +147,15 @@ it('stops a table whose earlier import has another journal, but no other day’s
   expect(await store(DIARY, { ...inZone('west'), keepsEarlier: true })).toMatchObject({ stored: 4 });
 });
 
+it('stops a renamed table whose values end in a zero', async () => {
+  const chart = (await openClinic()).maria.chart();
+  const table = utf8('Date,Weight (kg)\n2026-03-01 08:00,70.0\n2026-03-02 08:00,71.0\n');
+  await chart.import(table, { ...inZone('east'), journal: newJournal() });
+  await expect(chart.import(table, { ...inZone('west'), journal: newJournal() })).rejects.toMatchObject({
+    code: 'resembles-stored',
+  });
+});
+
 it('stops a table in a folder with documents', async () => {
   const chart = (await openClinic()).maria.chart();
   const files = [new File([DIARY], 'diary.csv'), new File([new Uint8Array(9)], 'scan.bin')];
