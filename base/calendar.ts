@@ -26,3 +26,27 @@ export function localDateTime(written: string): string {
   // Sources write the calendar's first or last instant for an open period. No date exists beyond them.
   return year < 1 || year > 9999 ? `${day}T${clock}` : local.toISOString().slice(0, 16);
 }
+
+/** A day, month or year, such as `2027-01-04`. It has no time and no zone, so it reads the same everywhere. */
+export type CalendarDate = `${number}` | `${number}-${number}` | `${number}-${number}-${number}`;
+
+/**
+ * When something happened: an instant in Unix milliseconds, or only a date. Views carry this instead of a number, so that
+ * the compiler refuses to format a date as an instant.
+ */
+export type When = number | CalendarDate;
+
+export const isCalendarDate = (written: unknown): written is CalendarDate =>
+  typeof written === 'string' && /^\d{4}(-\d\d){0,2}$/.test(written);
+
+/** The written date if it has no time of day, and otherwise the instant. */
+export const whenOf = (written: string | undefined, timeMs: number): When =>
+  isCalendarDate(written) ? written : timeMs;
+
+/** The instant, or the reader's midnight at which a date begins. Use it to sort and to draw, never for a text. */
+export const localStartMs = (when: When): number =>
+  typeof when === 'number' ? when : Date.parse(`${when}T00:00`);
+
+/** The reader's day at an instant, or the date as it is. */
+export const localDate = (when: When): CalendarDate =>
+  typeof when === 'number' ? (calendarDay(when) as CalendarDate) : when;

@@ -1,6 +1,16 @@
 /** #base: small mechanisms that every folder except `crypto/` may use. They run in browsers and import nothing. */
 export { BoundedMap, BoundedSet } from './bounded-map.ts';
-export { calendarDay, localDateTime, wallClockMs } from './calendar.ts';
+export {
+  calendarDay,
+  isCalendarDate,
+  localDate,
+  localDateTime,
+  localStartMs,
+  wallClockMs,
+  whenOf,
+  type CalendarDate,
+  type When,
+} from './calendar.ts';
 export { CodedError } from './coded-error.ts';
 export { DAY_MS, HOUR_MS, MINUTE_MS, PROXY_KEEP_ALIVE_MS } from './durations.ts';
 export { KeyedQueue, SerialQueue } from './serial-queue.ts';

@@ -94,9 +94,7 @@ function worklistLines({ items, unchecked, held, complete, appointmentsSinceMs }
   const rows = items
     .toSorted((a, b) => rankOf(a) - rankOf(b))
     .map((item) => [
-      item.kind === 'appointment' && item.start?.includes('T') === false
-        ? printable(item.start)
-        : minuteOf(item.timeMs),
+      item.date ?? minuteOf(item.timeMs),
       nameOf(item),
       printable(item.person.born),
       hasOnlyLetters(item) ? 'letters' : item.kind,

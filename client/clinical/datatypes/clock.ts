@@ -1,5 +1,5 @@
 /** Compares a record's dates with the present. A date without a time has no zone, so a calendar must say when it ends. */
-import { HOUR_MS, localDateTime, wallClockMs } from '#base';
+import { HOUR_MS, isCalendarDate, localDateTime, localStartMs, wallClockMs } from '#base';
 import { fhirDateEndMs, fhirDateStartMs } from './date.ts';
 
 export interface Clock {
@@ -38,6 +38,21 @@ function presentFor(
 /** The day, month or year on which a date falls. Only the reader's calendar moves it, and only if it is an instant. */
 export const dayOn = (written: string, { calendar }: Pick<Clock, 'calendar'>): string =>
   (calendar === 'reader' ? localDateTime(written) : written).slice(0, 10);
+
+/** Where a record's date begins among instants. On the reader's calendar, a day begins at the reader's midnight. */
+export function startOn(written: string | null | undefined, { calendar }: Clock): number | undefined {
+  const startMs = fhirDateStartMs(written);
+  return startMs !== undefined && calendar === 'reader' && isCalendarDate(written)
+    ? localStartMs(written)
+    : startMs;
+}
+
+/** The last millisecond of a record's date; see `startOn`. */
+export function endOn(written: string | null | undefined, clock: Clock): number | undefined {
+  const endMs = fhirDateEndMs(written ?? '');
+  if (endMs === undefined || !isCalendarDate(written)) return endMs;
+  return (startOn(new Date(endMs + 1).toISOString().slice(0, 10), clock) ?? Infinity) - 1;
+}
 
 /** `Date.parse` would read a time without a zone in that of the device. */
 const asUtc = (written: string | null | undefined): string =>

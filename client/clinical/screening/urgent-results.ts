@@ -1,4 +1,5 @@
 /** Finds the results behind the alert keywords of a stored record, so that a reader can show them. */
+import { isCalendarDate } from '#base';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { isPlausible } from '../measurement/plausibility.ts';
 import { createRecordContext, isEnteredInError, type RecordContext } from '../meaning/record-context.ts';
@@ -59,10 +60,15 @@ export function urgentResults(
   });
   const context = createRecordContext([stored], { nowMs: writtenMs });
   const [resource = stored] = context.resources;
+  // A value is shown without its report, and `timeMs` cannot say that the report has only a date.
+  const dated = (one: JsonObject): JsonObject => {
+    const written = effectiveOf(one) === undefined ? measuredDateOf(one, context) : undefined;
+    return isCalendarDate(written) ? { ...one, effectiveDateTime: written } : one;
+  };
   const whole = (one: JsonObject, flagged: readonly MeasureFinding[] = []): UrgentResult => ({
     run: JSON.stringify(one),
     findings: flagged,
-    resource: withMeaning(one, resource),
+    resource: withMeaning(dated(one), resource),
     severity: 0,
     timeMs: fhirDateStartMs(measuredDateOf(one, context)),
   });
@@ -111,7 +117,7 @@ export function urgentResults(
         if (worse.some((one) => one.local === local || !hasUrgent)) return [];
         const timeMs = (startMs ?? 0) + offsetMs;
         const shown = withMeaning(
-          isSample ? sampleAt(observation, startMs ?? 0, timeMs, finding) : observation,
+          isSample ? sampleAt(observation, startMs ?? 0, timeMs, finding) : dated(observation),
           resource,
         );
         return [

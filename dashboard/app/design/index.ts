@@ -31,5 +31,5 @@ export { FormWizard, type WizardStep } from './forms/wizard.tsx';
 export { SummaryList, type SummaryRow } from './summary-list.tsx';
 export { Table, type DataTableColumn } from './table.tsx';
 export { TabList, Tabs } from './tabs.tsx';
-export { Literal, Time } from './literal.tsx';
+export { DateOrTime, Literal, Time } from './literal.tsx';
 export { saveFile } from './save-file.ts';

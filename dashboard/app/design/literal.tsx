@@ -1,5 +1,6 @@
+import type { When } from '#base';
 import type { ComponentChildren } from 'preact';
-import { recentTimeText, timeText } from '../i18n/format.ts';
+import { recentTimeText, timeText, whenText } from '../i18n/format.ts';
 import { language } from '../i18n/translate.ts';
 
 /**
@@ -17,15 +18,20 @@ export function Literal({ children, isCode }: { children: ComponentChildren; isC
   );
 }
 
-/** A time in clinical notation. The month is in letters, so the text follows the page's direction. */
-export function Time({ atMs, withSeconds }: { atMs: number; withSeconds?: boolean }) {
+/** An instant in clinical notation. */
+export const Time = ({ atMs, ...props }: { atMs: number; withSeconds?: boolean }) => (
+  <DateOrTime when={atMs} {...props} />
+);
+
+/** A date without a time, or an instant. The month is in letters, so the text follows the page's direction. */
+export function DateOrTime({ when, withSeconds }: { when: When; withSeconds?: boolean }) {
   return (
     <time
-      dateTime={new Date(atMs).toISOString()}
+      dateTime={typeof when === 'string' ? when : new Date(when).toISOString()}
       translate={false}
       dir={language.value === 'ar' ? 'rtl' : 'ltr'}
     >
-      {withSeconds === true ? timeText(atMs) : recentTimeText(atMs)}
+      {whenText(when, withSeconds === true ? timeText : recentTimeText)}
     </time>
   );
 }

@@ -1,4 +1,4 @@
-import { DAY_MS } from '#base';
+import { DAY_MS, type When } from '#base';
 import { language, t } from './translate.ts';
 import { currentLocale } from './locale.ts';
 import { isPrinting, today } from './relative-time.ts';
@@ -18,8 +18,12 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 
 const UNITS = ['B', 'kB', 'MB', 'GB'] as const;
 
+/** A format keeps the zone in which it was made, and a device's zone changes when it travels. */
+const formatKey = (tag: string, timeZone: string | undefined): string =>
+  `${tag} ${timeZone ?? new Date().getTimezoneOffset()}`;
+
 function formatOf(tag: string, timeZone: string | undefined): Intl.DateTimeFormat {
-  const key = `${tag} ${timeZone ?? ''}`;
+  const key = formatKey(tag, timeZone);
   const known = formats.get(key);
   if (known !== undefined) return known;
   const format = new Intl.DateTimeFormat(tag, {
@@ -57,18 +61,24 @@ function partsOf(timeMs: number, timeZone: string | undefined): Parts {
   };
 }
 
-/** `22-Nov-2026`. The month is in letters, so that it cannot be mistaken for the day. */
-export function dateText(timeMs: number, timeZone?: string): string {
-  const { day, month, year } = partsOf(timeMs, timeZone);
+/** `22-Nov-2026`, or as much of it as a date has. The month is in letters, so that it cannot be mistaken for the day. */
+export function dateText(when: When, timeZone?: string): string {
+  if (typeof when === 'string')
+    return when.length < 10 ? partialDateText(when) : dateText(Date.parse(when), 'UTC');
+  const { day, month, year } = partsOf(when, timeZone);
   return `${day}-${month}-${year}`;
 }
+
+/** A date as it is, and an instant in the given format. */
+export const whenText = (when: When, instantText: (timeMs: number) => string = minuteText): string =>
+  typeof when === 'string' ? dateText(when) : instantText(when);
 
 const weekdays = new Map<string, Intl.DateTimeFormat>();
 
 /** `Sun 22-Nov-2026`, for the headings in a list of days. */
 export function dayText(timeMs: number, timeZone?: string): string {
   const tag = language.value === 'ar' ? 'ar' : 'en-GB';
-  const key = `${tag} ${timeZone ?? ''}`;
+  const key = formatKey(tag, timeZone);
   const format =
     weekdays.get(key) ??
     new Intl.DateTimeFormat(tag, {

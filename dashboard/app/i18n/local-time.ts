@@ -2,13 +2,19 @@
  * Converts timestamps in records to the browser's time zone. The worker also uses this module, so it must not
  * import UI code.
  */
-import { localDateTime } from '#base';
+import { localDateTime, localStartMs, whenOf, type When } from '#base';
 import type { Phrase } from '#client/clinical';
 
 export { localDateTime };
 
 /** The day, month or year of a record's date, for grouping. */
 export const localDay = (written: string): string => localDateTime(written).slice(0, 10);
+
+/** Where a record's date sorts among the reader's days; 0 if it has none. */
+export const sortingMs = (written = ''): number => localStartMs(whenOf(written, Date.parse(written))) || 0;
+
+export const newestFirst = (a: { when: When }, b: { when: When }): number =>
+  localStartMs(b.when) - localStartMs(a.when);
 
 /** Converts every timestamp in a phrase to the browser's time zone. */
 export function localPhrase(phrase: Phrase): Phrase {

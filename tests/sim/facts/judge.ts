@@ -7,7 +7,7 @@ import { isOutsider } from './people.ts';
 import type { Place } from './places.ts';
 import { hasValue, isDiastolic, shows, type Row } from './rows.ts';
 import { isListed, meaningOf } from './topics.ts';
-import { DAY_MS, isCheckable, isoTime, type Wording } from './wording.ts';
+import { isCheckable, isoTime, type Wording } from './wording.ts';
 
 export const FAULTS = {
   crash: 'a call failed',
@@ -44,8 +44,7 @@ export interface Verdict {
   readonly row?: Row | undefined;
 }
 
-function isSameTime(shown: string, { timeMs, clock }: Wording, isPlotted: boolean): boolean {
-  if (isPlotted && clock === 'day') return Math.abs(Date.parse(shown) - timeMs) < 1.5 * DAY_MS;
+function isSameTime(shown: string, { timeMs, clock }: Wording): boolean {
   if (shown.length <= 10)
     return shown === isoTime(timeMs, clock).slice(0, 10) || shown === isoTime(timeMs, 'day');
   // The chart dates what is typed by the block that has it.
@@ -123,8 +122,7 @@ function judgeRow(row: Row, fact: Fact, wording: Wording, model: Model): Fault |
   if (row.list === 'previous' && model.isSeries(fact) && model.countLater(fact) !== 1) return 'not-latest';
   if (row.remarks !== undefined && !wording.qualifiers.every((one) => one.test(row.remarks!)))
     return 'unqualified';
-  if (row.date !== undefined && hasOneDate && !isSameTime(row.date, wording, row.list === 'plot'))
-    return 'date';
+  if (row.date !== undefined && hasOneDate && !isSameTime(row.date, wording)) return 'date';
   return judgeMarks(row, wording) ?? (isNoise(row, wording, model) ? 'noise' : undefined);
 }
 

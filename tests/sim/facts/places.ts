@@ -1,4 +1,5 @@
 /** Every place that shows a fact: who can look, which facts it must show, and how to read it. */
+import type { When } from '#base';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { toHex } from '#crypto';
@@ -52,7 +53,7 @@ const english = (...phrases: unknown[]): string =>
     .join(': ');
 const firstDate = (phrase: Phrase): string | undefined =>
   /"date":"([^"]+)"/.exec(JSON.stringify(phrase))?.[1];
-const iso = (timeMs: number): string => new Date(timeMs).toISOString();
+const iso = (when: When): string => (typeof when === 'string' ? when : new Date(when).toISOString());
 const signName = (code: string): string =>
   TOPICS.find((topic) => topic.code === code)?.names[0] ?? (code === '15074-8' ? 'Glucose' : code);
 
@@ -129,7 +130,7 @@ const readingRow = (
 ): Row => ({
   text: english(signName(code), reading.value),
   state: 'current',
-  date: reading.date ?? iso(reading.timeMs!),
+  date: iso(reading.when!),
   flags: reading.flags,
   isDoubted: reading.unchecked !== undefined,
 });
@@ -446,14 +447,14 @@ export const PLACES = {
       const { found: plots } = await call('record.loadSeriesPlots', { ...ref, code: 'all', days: 0 });
       for (const { results } of rows.filter((row) => row.results.length > 1))
         plots.push(...(await call('record.getTrend', { ...ref, record: results[0]!.record })).found);
-      return plots.flatMap(({ code, name, unit, timesMs, lines }) =>
+      return plots.flatMap(({ code, name, unit, timesMs, dates, lines }) =>
         [...timesMs].map((timeMs, i): Row => {
           const level = Math.max(...lines.map(({ levels }) => levels[i]!));
           const values = lines.map((line) => Number(line.values[i]!.toFixed(4))).join('/');
           return {
             text: `${english(name ?? signName(code))}: ${['<', '', '>'][lines[0]!.bounds[i]! + 1]}${values} ${unit}`,
             state: stateIn(english(name)),
-            date: iso(timeMs),
+            date: iso(dates[i] ?? timeMs),
             flags: ['abnormal', 'critical'].slice(0, level),
             list: 'plot',
           };

@@ -1,5 +1,5 @@
 /** The course of a vital sign: its readings reduced to a line that fits beside a number. */
-import { DAY_MS } from '#base';
+import { DAY_MS, isCalendarDate, type CalendarDate } from '#base';
 
 /** The number of equal steps into which a course divides its period. @internal */
 export const COURSE_STEPS = 48;
@@ -13,6 +13,7 @@ const GAP_INTERVALS = 4;
 
 interface Point {
   readonly timeMs: number;
+  readonly written?: string;
   readonly value: number;
 }
 
@@ -21,6 +22,9 @@ export interface Course {
   /** The times of the first and the last reading. */
   readonly fromMs: number;
   readonly toMs: number;
+  /** Their dates, if they have no time of day. */
+  readonly fromDate?: CalendarDate | undefined;
+  readonly toDate?: CalendarDate | undefined;
   /** The stretches without a gap. Each step keeps its extremes, so that no peak is averaged away. */
   readonly runs: readonly (readonly (readonly [step: number, low: number, high: number])[])[];
 }
@@ -47,7 +51,10 @@ export function courseOf(lines: readonly (readonly Point[])[]): Course | undefin
   const toMs = Math.max(...lines.map((line) => line.at(-1)?.timeMs ?? -Infinity));
   if (fromMs >= toMs || lines.every((line) => line.length < READINGS_MIN)) return undefined;
   const stepMs = (toMs - fromMs) / COURSE_STEPS;
-  return { fromMs, toMs, runs: lines.flatMap((line) => runsOf(line, fromMs, stepMs)) };
+  const [fromDate, toDate] = [fromMs, toMs].map((endMs) =>
+    lines.map((line) => line.find(({ timeMs }) => timeMs === endMs)?.written).find(isCalendarDate),
+  );
+  return { fromMs, toMs, fromDate, toDate, runs: lines.flatMap((line) => runsOf(line, fromMs, stepMs)) };
 }
 
 /**

@@ -1,11 +1,12 @@
 /**
  * Chooses the current results of one test: the newest, plus any result that is not known to be older.
  */
+import { isCalendarDate } from '#base';
 import { isFromMessage } from '../../codes/hl7-names.ts';
 import { isSusceptibility, reportsGrowth } from '../../laboratory/microbiology.ts';
 import type { ResultFlag } from '../../codes/result-flag.ts';
 import { at, type JsonObject, type Resource } from '../../resource.ts';
-import { fhirDateEndMs, fhirDateStartMs } from '../../datatypes/date.ts';
+import { endOn, startOn, type Clock } from '../../datatypes/clock.ts';
 import { isBlankObservation } from '../resources/rule.ts';
 import type { RecordContext } from '../../meaning/record-context.ts';
 import { hasDoubtedOwner, isTaken } from './series.ts';
@@ -20,17 +21,24 @@ export interface DatedResult {
   readonly resource: Resource;
   /** The Observation, component or report that has the value, if the others have rows of their own. @internal */
   readonly part?: JsonObject;
+  /** The date as it was written; undefined if there is none. */
+  readonly written: string | undefined;
   readonly fromMs: number;
   readonly toMs: number;
   /** Set if it has no value, or a component that could not be measured. */
   readonly hasFailedPart?: true;
 }
 
-export function datedResult(resource: Resource, written: string | null | undefined): DatedResult {
+export function datedResult(
+  resource: Resource,
+  written: string | null | undefined,
+  clock: Clock,
+): DatedResult {
   return {
     resource,
-    fromMs: fhirDateStartMs(written) ?? -Infinity,
-    toMs: fhirDateEndMs(written ?? '') ?? Infinity,
+    written: written ?? undefined,
+    fromMs: startOn(written, clock) ?? -Infinity,
+    toMs: endOn(written, clock) ?? Infinity,
   };
 }
 
@@ -107,6 +115,10 @@ export function listedAtMs(
   return isBuried ? newest.fromMs + 1 : result.fromMs;
 }
 
+/** Whether a result's time lies, in its own zone, on the day of a result without a time. Their order is then unknown. */
+const isWrittenWithin = (one: DatedResult, { written }: DatedResult): boolean =>
+  isCalendarDate(written) && one.written?.startsWith(written) === true;
+
 function unreplaced<T extends DatedResult>(sorted: readonly T[], context: RecordContext): T[] {
   const taken = sorted.filter(({ fromMs }) => isTaken(fromMs, context.nowMs));
   const reported = taken.find(({ resource }) => !isSelfReported(resource));
@@ -116,6 +128,7 @@ function unreplaced<T extends DatedResult>(sorted: readonly T[], context: Record
   );
   const isBeside = (one: T, other: T): boolean => {
     if (one.toMs >= other.fromMs && one.fromMs <= other.toMs) return true;
+    if (isWrittenWithin(one, other) || isWrittenWithin(other, one)) return true;
     // A report for a whole stay may list a numeric value for every day, and later values do supersede earlier
     // ones.
     const report =

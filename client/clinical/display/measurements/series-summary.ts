@@ -2,7 +2,7 @@
  * The numbers by which clinicians judge a series: its mean and coverage, time in the glucose ranges of the
  * international consensus (Battelino and others, Diabetes Care 2019), and pressure by time of day.
  */
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
+import { DAY_MS, HOUR_MS, isCalendarDate, MINUTE_MS } from '#base';
 import { DIASTOLIC, GLUCOSE, SYSTOLIC } from '../../codes/vital-sign-codes.ts';
 import { offsetAt } from '../../datatypes/time-zone.ts';
 import { comparableValue } from '../../measurement/normal-ranges.ts';
@@ -107,12 +107,12 @@ function glucoseRangeOf({ value, bound }: SeriesReading): GlucoseRange | undefin
   return GLUCOSE_RANGES.find(([, highest]) => mgPerDl <= highest)?.[0];
 }
 
-const hasClockTime = ({ written }: SeriesReading): boolean => written?.includes('T') ?? true;
+const hasClockTime = ({ written }: SeriesReading): boolean => !isCalendarDate(written);
 
 /** The local time as if it were UTC. A time in UTC says nothing about where the patient was. */
 function localMsOf(reading: SeriesReading, zone: string): number {
   const { timeMs, written = '' } = reading;
-  if (!hasClockTime(reading)) return timeMs;
+  if (!hasClockTime(reading)) return Date.parse(written);
   const [, sign, hours, minutes] = /([+-])(\d\d):?(\d\d)$/.exec(written) ?? [];
   const stated = (sign === '-' ? -1 : 1) * (Number(hours ?? 0) * 60 + Number(minutes ?? 0));
   return timeMs + (stated || offsetAt(zone, timeMs)) * MINUTE_MS;

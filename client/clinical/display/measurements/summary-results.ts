@@ -38,7 +38,7 @@ function shownResult(resource: Resource, context: RecordContext): ShownResult {
     isEmptyObservation(resource) ||
     objectsOf(resource['component']).some((part) => 'dataAbsentReason' in part);
   return {
-    ...datedResult(resource, display.time?.start ?? display.time?.end),
+    ...datedResult(resource, display.time?.start ?? display.time?.end, context),
     ...(hasFailedPart && { hasFailedPart }),
     flags: display.flags,
     display,
@@ -83,7 +83,13 @@ function valuesIn(owner: Resource): { resource: Resource; part: JsonObject }[] {
 /** The panels and reports that hold a test's current result. A later one of their name may have other tests. */
 function currentPanels(results: readonly ShownResult[], context: RecordContext): Set<ShownResult> {
   const values = results.flatMap((owner) =>
-    valuesIn(owner.resource).map((value) => ({ ...value, owner, fromMs: owner.fromMs, toMs: owner.toMs })),
+    valuesIn(owner.resource).map((value) => ({
+      ...value,
+      owner,
+      written: owner.written,
+      fromMs: owner.fromMs,
+      toMs: owner.toMs,
+    })),
   );
   const isInside = ({ part, owner }: (typeof values)[number]): boolean => part !== owner.resource;
   if (!values.some(isInside)) return new Set();

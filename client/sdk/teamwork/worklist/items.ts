@@ -1,4 +1,5 @@
 /** The worklist as applications see it. */
+import type { CalendarDate } from '#base';
 import type { Phrase, Resource } from '#client/clinical';
 import type { HeldSummary } from '../held/held-messages.ts';
 import type { PatientName } from '../teams/patient-name.ts';
@@ -23,6 +24,8 @@ export interface WorkItemBase extends WorkSubject {
   readonly text: string;
   /** When the value was measured, the appointment starts or the care ends; otherwise since when the item has waited. */
   readonly timeMs: number;
+  /** Set if that value or appointment has a date without a time. Show it instead of `timeMs`, which is its start in UTC. */
+  readonly date?: CalendarDate;
   readonly isUrgent: boolean;
 }
 

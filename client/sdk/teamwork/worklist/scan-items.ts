@@ -1,8 +1,10 @@
 /** Turns the stored scans of charts into the worklist's items. */
+import { isCalendarDate } from '#base';
 import { fromHex, sha256, toHex, utf8 } from '#crypto';
 import {
   createRecordContext,
   displayResource,
+  effectiveOf,
   ENGLISH_DISPLAY_MESSAGES,
   renderDisplayLine,
   renderPhrase,
@@ -36,6 +38,8 @@ export function scannedWork(
 
 const toIds = (ids: readonly string[]): Uint8Array[] => ids.map((id) => fromHex(id));
 
+const onlyDate = (date: string | undefined): Pick<WorkItem, 'date'> => (isCalendarDate(date) ? { date } : {});
+
 const episodesIn = ({ episodes }: ListedScan['alerts'][number]): AlertEpisode[] =>
   episodes.map(({ json }) => JSON.parse(json) as AlertEpisode);
 
@@ -56,6 +60,7 @@ const urgentValues = (scan: ListedScan, nowMs: number): WorkItem[] =>
     return {
       ...subjectOf(scan),
       ...alert,
+      ...onlyDate(effectiveOf(resource)),
       kind: 'urgent-value',
       id: `urgent-value/${id}/${digest}`,
       text: [alert.isCorrected ? `${line} (corrected since)` : line, ...episodeDetails(episodes)].join('; '),
@@ -163,5 +168,6 @@ const appointments = (scan: ListedScan): WorkItem[] =>
     text: renderPhrase(phrases.what, ENGLISH_DISPLAY_MESSAGES),
     start,
     timeMs: Date.parse(start),
+    ...onlyDate(start),
     isUrgent: false,
   }));

@@ -1,6 +1,8 @@
 /** The one alert that a reader makes of an urgent set of observations. */
+import { isCalendarDate } from '#base';
 import { toHex } from '#crypto';
 import {
+  effectiveOf,
   GLUCOSE,
   hasReducedConsciousness,
   objectsOf,
@@ -39,11 +41,14 @@ export function joinNews2<
       .toSorted((a, b) => b.total - a.total || Number(b.isComplete) - Number(a.isComplete));
     if (score === undefined) return set.map((own) => ({ own }));
     const { total, isComplete, timeMs } = score;
+    const date = members
+      .map((one) => one.timeMs === timeMs && effectiveOf(one.resource))
+      .find(isCalendarDate);
     const resource = {
       resourceType: 'Observation',
       status: 'final',
       code: { coding: [{ system: 'http://snomed.info/sct', code: '1104051000000101' }], text: 'NEWS2' },
-      effectiveDateTime: new Date(timeMs).toISOString(),
+      effectiveDateTime: date ?? new Date(timeMs).toISOString(),
       valueQuantity: { value: total, ...(!isComplete && { comparator: '>=' }) },
       interpretation: [{ coding: [{ code: 'HH' }] }],
       component: members.flatMap((one) => valuesIn(one.resource)),

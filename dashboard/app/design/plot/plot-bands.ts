@@ -35,6 +35,7 @@ export function aggregateIntoBands(series: PlotSeries): PlotSeries & { gapMs?: n
     // A day or a week without readings is a gap.
     gapMs: Math.max(series.gapMsMin ?? 0, (resolution === 'day' ? 1.5 : 10.5) * DAY_MS),
     timesMs: buckets.map(({ atMs }) => Math.min(toMs, Math.max(fromMs, atMs))),
+    dates: [],
     lines: series.lines.map((line) => bandOf(line, buckets)),
   };
 }
@@ -76,6 +77,7 @@ export function zoomSeries(series: PlotSeries, [fromMs, toMs]: Span): PlotSeries
     ...series,
     spanMs: [fromMs, toMs],
     timesMs: timesMs.slice(from, to),
+    dates: series.dates.slice(from, to),
     lines: lines.map(({ isEntered, bounds, levels, links, ...line }) => ({
       ...line,
       values: line.values.slice(from, to),

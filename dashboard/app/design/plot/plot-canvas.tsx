@@ -81,6 +81,7 @@ function uplotOptions(element: HTMLElement, props: PlotCanvasProps, drawn: PlotS
     font: '12px system-ui, sans-serif',
   };
   const [line = { label: '', values: [] }] = drawn.lines;
+  const hasClock = series.dates.length === 0 || series.dates.includes(undefined);
   return {
     width: Math.max(1, element.clientWidth),
     height: height + (hasTimeLabels ? AXIS_HEIGHT : 0),
@@ -98,7 +99,7 @@ function uplotOptions(element: HTMLElement, props: PlotCanvasProps, drawn: PlotS
         ...axis,
         size: hasTimeLabels ? AXIS_HEIGHT : 0,
         space: 76,
-        values: (_, splits, _axis, _space, step) => (hasTimeLabels ? timeLabels(splits, step) : []),
+        values: (_, splits, _axis, _space, step) => (hasTimeLabels ? timeLabels(splits, step, hasClock) : []),
       },
       { ...axis, size: 48, space: 22, values: (_, splits) => splits.map(measuredText) },
     ],
@@ -201,11 +202,11 @@ function drawReference(plot: UPlot, reference: PlotLine['reference'], fill: stri
   ctx.restore();
 }
 
-/** Labels midnight ticks with the date and other ticks with the time, in the browser's time zone. */
-function timeLabels(splits: readonly number[], step: number): string[] {
+/** Labels midnight ticks with the date and other ticks with the time, unless no value has a time of day. */
+function timeLabels(splits: readonly number[], step: number, hasClock: boolean): string[] {
   return splits.map((at) => {
     const clock = clockText(at * 1000).slice(0, 5);
-    if (step < DAY_S && clock !== '00:00') return clock;
+    if (step < DAY_S && clock !== '00:00') return hasClock ? clock : '';
     const date = dateText(at * 1000);
     // Show the year on month labels, but not on day labels.
     return bidiIsolate(step > 27 * DAY_S ? date.replace(/^\d+\W/, '') : date.replace(/\W\d{4}$/, ''));

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
-import { DAY_MS } from '#base';
+import { DAY_MS, type CalendarDate, type When } from '#base';
 import { gapThresholdMs } from '#client/clinical';
-import { dateText, minuteText, numberText } from '../../i18n/format.ts';
+import { numberText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 
 /** A time range in Unix milliseconds. */
@@ -34,16 +34,16 @@ export interface PlotLine {
 
 /** Quantities measured together over time: usually one, or systolic and diastolic pressure. */
 export interface PlotSeries {
-  /** Unix milliseconds, ascending. */
+  /** The positions on the time axis in Unix milliseconds, ascending. Use `plotTime` for a text. */
   timesMs: Numbers;
+  /** The date of each value that has no time of day. It may be empty if all have one. */
+  dates: readonly (CalendarDate | undefined)[];
   lines: readonly PlotLine[];
   /** The display form of the UCUM unit. */
   unit: string;
   label: string;
   /** The axis range in Unix milliseconds. It is the requested period, however little data was found. */
   spanMs?: Span;
-  /** Show only dates, because some values have no time of day. */
-  isByDay?: boolean;
   /** No line is drawn over a gap, which is longer than both this and four times the typical interval. */
   gapMsMin?: number;
   /** Describes the whole period below the last line, and is hidden while the plot is zoomed. */
@@ -56,11 +56,8 @@ export interface PlotEvent {
   description: ComponentChildren;
 }
 
-/** Formats a time of the plot. A date without a time of day is represented as midnight UTC. */
-export function plotTimeText({ isByDay }: Pick<PlotSeries, 'isByDay'>, timeMs: number): string {
-  if (isByDay !== true) return minuteText(timeMs);
-  return timeMs % DAY_MS === 0 ? dateText(timeMs, 'UTC') : dateText(timeMs);
-}
+/** When the value at an index was measured. */
+export const plotTime = ({ timesMs, dates }: PlotSeries, i: number): When => dates[i] ?? timesMs[i] ?? 0;
 
 /** The columns of a line, in the order in which they are drawn. */
 export const plotColumns = ({ values, lows, highs, isEntered }: PlotLine): Numbers[] => [

@@ -1,12 +1,12 @@
 import type { ComponentChildren } from 'preact';
 import { t } from '../../i18n/translate.ts';
 import { LevelTag } from '../level-tag.tsx';
-import { Literal, Time } from '../literal.tsx';
+import { DateOrTime } from '../literal.tsx';
 import { Table } from '../table.tsx';
 import {
   LEVEL_URGENT,
   measuredText,
-  plotTimeText,
+  plotTime,
   withUnit,
   type PlotLine,
   type PlotSeries,
@@ -28,13 +28,9 @@ export function PlotTable({ series }: { series: PlotSeries }) {
         {
           label: t('record.plot.time'),
           isHead: true,
-          cell: ({ atMs, i }) => (
+          cell: ({ i }) => (
             <EntryLink to={lines.map(({ links }) => links?.[i]).find(Boolean)}>
-              {series.isByDay === true ? (
-                <Literal>{plotTimeText(series, atMs)}</Literal>
-              ) : (
-                <Time atMs={atMs} withSeconds />
-              )}
+              <DateOrTime when={plotTime(series, i)} withSeconds />
             </EntryLink>
           ),
           sort: ({ atMs }) => atMs,

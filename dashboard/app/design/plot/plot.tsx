@@ -2,7 +2,7 @@ import './plot.css';
 import { DAY_MS } from '#base';
 import { Fragment, type ComponentType } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { dateText, minuteText } from '../../i18n/format.ts';
+import { dateText, minuteText, whenText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { Button } from '../button.tsx';
 import { Literal } from '../literal.tsx';
@@ -14,7 +14,7 @@ import {
   LEVEL_URGENT,
   measuredText,
   nearestValue,
-  plotTimeText,
+  plotTime,
   rangeText,
   sharedSpan,
   type PlotEvent,
@@ -77,7 +77,9 @@ export function Plot({ series, events = [], focusMs, onFollow }: PlotProps) {
   const [fromMs, toMs] = isTable ? sharedSpan(series) : spanMs;
   const marked = events.filter(({ timeMs }) => timeMs >= fromMs && timeMs <= toMs);
   const endText =
-    toMs - fromMs < DATED_SPAN_MS_MIN && series.every(({ isByDay }) => !isByDay) ? minuteText : dateText;
+    toMs - fromMs < DATED_SPAN_MS_MIN && series.every(({ dates }) => !dates.some(Boolean))
+      ? minuteText
+      : dateText;
   return (
     <div class="plot">
       <div class="plot-bar">
@@ -128,8 +130,8 @@ export function Plot({ series, events = [], focusMs, onFollow }: PlotProps) {
       )}
       {marked.length === 0 ? null : (
         <ol class="plot-events" aria-label={t('record.plot.events')}>
-          {marked.map(({ timeMs, description }) => (
-            <li key={timeMs}>{description}</li>
+          {marked.map(({ description }, i) => (
+            <li key={i}>{description}</li>
           ))}
         </ol>
       )}
@@ -164,7 +166,7 @@ function PlotRow({
             t('record.series.empty')
           ) : (
             <EntryLink to={line.links?.[i]}>
-              <Literal>{plotTimeText(series, series.timesMs[i] ?? 0)}</Literal>
+              <Literal>{whenText(plotTime(series, i))}</Literal>
             </EntryLink>
           )}
         </span>

@@ -1,7 +1,7 @@
 import './sparkline.css';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#base';
 import { COURSE_STEPS, type Course } from '#client/clinical';
-import { minuteText } from '../../i18n/format.ts';
+import { whenText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 
 const HEIGHT = 20;
@@ -11,7 +11,7 @@ const RANGE_SHARE_MIN = 0.1;
 /** A value's course as a small line without axes, and the length of its period. Time runs to the right, as in a plot. */
 export function Sparkline({ course }: { course: Course | undefined }) {
   if (course === undefined) return null;
-  const { fromMs, toMs, runs } = course;
+  const { fromMs, toMs, fromDate, toDate, runs } = course;
   const low = Math.min(...runs.flat().map((step) => step[1]));
   const high = Math.max(...runs.flat().map((step) => step[2]));
   const range = Math.max(high - low, high * RANGE_SHARE_MIN) || 1;
@@ -22,7 +22,7 @@ export function Sparkline({ course }: { course: Course | undefined }) {
     return `M${[...tops, ...bottoms.toReversed()].join(' ')}Z`;
   };
   const { lines = [], points = [] } = Object.groupBy(runs, (run) => (run.length > 1 ? 'lines' : 'points'));
-  const period = t('record.course', { first: minuteText(fromMs), last: minuteText(toMs) });
+  const period = t('record.course', { first: whenText(fromDate ?? fromMs), last: whenText(toDate ?? toMs) });
   return (
     <span class="sparkline" role="img" aria-label={period} title={period}>
       <svg viewBox={`0 0 ${COURSE_STEPS} ${HEIGHT}`} preserveAspectRatio="none">

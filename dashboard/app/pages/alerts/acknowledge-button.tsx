@@ -1,3 +1,4 @@
+import type { When } from '#base';
 import { useState } from 'preact/hooks';
 import { Button, ErrorMessage, type ButtonKind } from '../../design/index.ts';
 import { shellDialog } from '../../state/shell-dialog.ts';
@@ -14,7 +15,7 @@ export interface AcknowledgeButtonProps {
   /** Identifies the row that this button belongs to. */
   about: string;
   /** Titles a comment. */
-  subject: { kind: 'value' | 'results' | 'device'; timeMs: number };
+  subject: { kind: 'value' | 'results' | 'device'; when: When };
   kind?: ButtonKind;
   /** Default: true. */
   hasComment?: boolean;

@@ -1,4 +1,6 @@
+import type { When } from '#base';
 import { useEffect, useState } from 'preact/hooks';
+import { DateOrTime } from '../../design/index.ts';
 import { minuteText, relativeTimeText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -13,16 +15,17 @@ export function alertValueText({ read }: AlertView): string {
   return value === '' ? t('urgent.unreadable') : listText([resourceTitleText(read), value], ' ');
 }
 
-/** "4 min ago", kept current while the page stays open. */
-export function Ago({ atMs }: { atMs: number }) {
+/** "4 min ago", kept current while the page stays open. A date without a time is shown as it is. */
+export function Ago({ when }: { when: When }) {
   const [, setTick] = useState(0);
   useEffect(() => {
     const timer = window.setInterval(() => setTick((tick) => tick + 1), TICK_MS);
     return () => window.clearInterval(timer);
   }, []);
+  if (typeof when === 'string') return <DateOrTime when={when} />;
   return (
-    <time dateTime={new Date(atMs).toISOString()} title={minuteText(atMs)}>
-      {relativeTimeText(Date.now() - atMs)}
+    <time dateTime={new Date(when).toISOString()} title={minuteText(when)}>
+      {relativeTimeText(Date.now() - when)}
     </time>
   );
 }

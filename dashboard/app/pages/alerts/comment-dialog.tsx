@@ -1,7 +1,7 @@
 /** An acknowledgement with a comment. The ledger holds no text, so the comment is saved first, as a clinical note. */
 import { useEffect, useState } from 'preact/hooks';
 import { Button, Dialog, fieldErrorIf, Literal, TextArea } from '../../design/index.ts';
-import { minuteText } from '../../i18n/format.ts';
+import { whenText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { currentPath } from '../../router/location.ts';
 import { shellDialog } from '../../state/shell-dialog.ts';
@@ -19,7 +19,7 @@ export function CommentDialog(props: AcknowledgeButtonProps & { draft: string })
   const { chart, records, text, about, subject, onDone } = props;
   const { patient, grant } = chart;
   // The title names no test or value, because a note reaches shares that the result is kept out of.
-  const title = t(`urgent.comment.about.${subject.kind}`, { time: minuteText(subject.timeMs) });
+  const title = t(`urgent.comment.about.${subject.kind}`, { time: whenText(subject.when) });
   const form = useDraft(props.draft, { comment: '' }, { label: { title, patient } });
   const { comment } = form.values;
   const [written, setWritten] = useState<FormResult>();

@@ -1,6 +1,6 @@
 import { MINUTE_MS } from '#base';
 import { Literal } from '../../design/index.ts';
-import { partialDateText, recentTimeText } from '../../i18n/format.ts';
+import { recentTimeText, whenText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import type { EpisodeView } from '../../worker/alerts/alert-view.ts';
 import { resourceValueText } from '../record/resource-text.ts';
@@ -32,15 +32,12 @@ export function EpisodeLines({ episodes }: { episodes: readonly EpisodeView[] })
   );
 }
 
-function courseText({ state, startMs, endMs, latest, latestMs }: EpisodeView): string {
-  const isSingle = latestMs === startMs;
-  const hasOnlyDate = latest.written !== '' && !latest.written.includes('T');
-  const latestTime = hasOnlyDate ? partialDateText(latest.written) : recentTimeText(latestMs);
-  const time = isSingle ? latestTime : recentTimeText(startMs);
+function courseText({ state, start, durationMs, latest, latestWhen }: EpisodeView): string {
+  const isSingle = latestWhen === start;
+  const latestTime = whenText(latestWhen, recentTimeText);
+  const time = whenText(start, recentTimeText);
   return [
-    endMs - startMs < MINUTE_MS
-      ? time
-      : t('urgent.episode.span', { time, duration: durationText(endMs - startMs) }),
+    durationMs < MINUTE_MS ? time : t('urgent.episode.span', { time, duration: durationText(durationMs) }),
     !isSingle && t('urgent.episode.latest', { value: resourceValueText(latest), time: latestTime }),
     state !== 'continuing' && !(isSingle && state === 'unknown') && t(`urgent.episode.${state}`),
   ]

@@ -43,7 +43,7 @@ function CountNotice({ queue: { messages, urgent, oldestMs, url, state } }: { qu
         {urgent > 0 && messages > urgent
           ? `${t('urgent.held.others', { number: messages - urgent })} `
           : null}
-        {t('urgent.held.oldest')} <Ago atMs={oldestMs} />
+        {t('urgent.held.oldest')} <Ago when={oldestMs} />
         {state === 'silent' ? ` ${t('urgent.held.outdated')}` : null}
       </p>
       {url === null ? null : (

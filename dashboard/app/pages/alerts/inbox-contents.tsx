@@ -166,7 +166,7 @@ const FileButton = ({
     {...button}
     chart={row.chart}
     about={about}
-    subject={{ kind: 'results', timeMs: row.review.newestMs }}
+    subject={{ kind: 'results', when: row.review.newestMs }}
     onDone={() => row.onFiled(button.records)}
   />
 );

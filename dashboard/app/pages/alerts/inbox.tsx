@@ -116,7 +116,7 @@ export function Inbox({ only }: { only?: readonly ChartWork[] }) {
 function Oldest({ rows }: { rows: readonly Row[] }) {
   return rows.length === 0 ? null : (
     <span class="soft small">
-      {t('urgent.review.oldest')} <Ago atMs={Math.min(...rows.map(({ review }) => review.sinceMs))} />
+      {t('urgent.review.oldest')} <Ago when={Math.min(...rows.map(({ review }) => review.sinceMs))} />
     </span>
   );
 }
@@ -142,7 +142,7 @@ function InboxRow(props: { row: Row; opened: Row | undefined; onFiled: OpenRowPr
         detail={
           <>
             {categories.length > 0 && `${categoryNames(categories)} · `}
-            <Ago atMs={review.sinceMs} />
+            <Ago when={review.sinceMs} />
           </>
         }
         action={

@@ -1,10 +1,10 @@
-import { calendarDay } from '#base';
+import { calendarDay, whenOf } from '#base';
 import './alerts.css';
 import type { ComponentChildren } from 'preact';
 import { LevelTag, Link, List, ListRow, Literal, Loading, Notice, Panel, Tag } from '../../design/index.ts';
 import { Sparkline } from '../../design/plot/sparkline.tsx';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { dateText, recentTimeText } from '../../i18n/format.ts';
+import { dateText, recentTimeText, whenText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import {
@@ -24,7 +24,7 @@ import { Ago, alertValueText } from './alert-value.tsx';
 import { durationText, EpisodeLines } from './episode-lines.tsx';
 import { HeldNotices } from './held-notices.tsx';
 import { ownTasks } from './own-tasks.ts';
-import { localDay } from '../../i18n/local-time.ts';
+import { localDay, sortingMs } from '../../i18n/local-time.ts';
 
 export const nameOf = ({ person, patient }: ListedChart): string => patientNameText(person, patient);
 
@@ -92,7 +92,7 @@ function HiddenNotice({ alert }: { alert: HiddenAlert }) {
   return (
     <Notice tone="halt" title={t('urgent.hidden', { name: nameOf(alert) })}>
       <p class="soft">
-        <Ago atMs={alert.timeMs} />
+        <Ago when={alert.timeMs} />
       </p>
       <p>
         {t(`urgent.hidden.${alert.reason}`)} {t('urgent.hidden.advice')}
@@ -111,7 +111,7 @@ function UrgentRows({ group }: { group: AlertGroup }) {
       records={[...new Set(group.flatMap(({ alert }) => alert.records))]}
       text={t(group.length === 1 ? 'urgent.acknowledge' : 'urgent.acknowledge.all')}
       about={listText([nameOf(first.chart), ...group.map(({ alert }) => alertValueText(alert))])}
-      subject={{ kind: 'value', timeMs: first.alert.timeMs }}
+      subject={{ kind: 'value', when: first.alert.when }}
     />
   );
   if (group.length === 1) return <UrgentRow {...first} action={button} />;
@@ -130,7 +130,7 @@ function UrgentRows({ group }: { group: AlertGroup }) {
 }
 
 function UrgentRow({ chart, alert, action }: ChartAlert & { action?: ComponentChildren }) {
-  const { id, records, timeMs, firstMs, lastMs, isCorrected, episodes } = alert;
+  const { id, records, when, firstMs, lastMs, isCorrected, episodes } = alert;
   const value = alertValueText(alert);
   // A score has a record for each value, so its records are not a number of alerts. The chart shows them together.
   const isScore = value.includes('NEWS2');
@@ -147,7 +147,7 @@ function UrgentRow({ chart, alert, action }: ChartAlert & { action?: ComponentCh
         </>
       }
       to={isScore ? chartPath(chart) : `${chartPath(chart)}/records/${id}`}
-      time={<Ago atMs={timeMs} />}
+      time={<Ago when={when} />}
       detail={
         episodes.length > 0 ? (
           <>
@@ -200,7 +200,7 @@ export function SilentDevicesPanel({ only }: { only?: readonly ChartWork[] }) {
                     records={records}
                     text={t('urgent.acknowledge')}
                     about={nameOf(chart)}
-                    subject={{ kind: 'device', timeMs: lastMs }}
+                    subject={{ kind: 'device', when: lastMs }}
                   />
                 )
               }
@@ -247,7 +247,7 @@ export function AppointmentsPanel() {
   const rows = charts()
     .flatMap((chart) => chart.appointments.map((appointment) => ({ chart, ...appointment })))
     .filter(({ start }) => localDay(start) === today)
-    .toSorted((a, b) => a.startMs - b.startMs);
+    .toSorted((a, b) => sortingMs(a.start) - sortingMs(b.start));
   return (
     <Panel title={t('urgent.today.title')} icon="appointment">
       {rows.length === 0 ? (
@@ -259,7 +259,7 @@ export function AppointmentsPanel() {
               key={i}
               title={<Literal>{nameOf(chart)}</Literal>}
               to={chartPath(chart)}
-              time={start === today ? dateText(startMs, 'UTC') : recentTimeText(startMs)}
+              time={whenText(whenOf(start, startMs), recentTimeText)}
               detail={formatPhrase(aside) || undefined}
             >
               {formatPhrase(what)}

@@ -1,8 +1,8 @@
-import { Literal, Time } from '../../design/index.ts';
-import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { whenOf } from '#base';
+import { DateOrTime } from '../../design/index.ts';
 
-/** When an entry happened, by its own FHIR date; without one, when it was stored. A day has no time zone. */
+/** When an entry happened, by its own FHIR date; without a valid one, when it was stored. */
 export function EntryTime({ date = '', storedMs }: { date?: string | undefined; storedMs: number }) {
-  if (date !== '' && !date.includes('T')) return <Literal>{formatPhrase({ date })}</Literal>;
-  return <Time atMs={Date.parse(date) || storedMs} />;
+  const timeMs = Date.parse(date);
+  return <DateOrTime when={Number.isNaN(timeMs) ? storedMs : whenOf(date, timeMs)} />;
 }

@@ -2,7 +2,7 @@
 import './pending-work.css';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { Button, Icon, Link, Tag } from '../../design/index.ts';
-import { recentTimeText } from '../../i18n/format.ts';
+import { recentTimeText, whenText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import type { PageProps } from '../../router/route.ts';
@@ -93,14 +93,14 @@ function UrgentGroup({ group, entry }: { group: AlertGroup; entry: string }) {
         records={[...new Set(group.flatMap(({ alert }) => alert.records))]}
         text={t(group.length === 1 ? 'urgent.acknowledge' : 'urgent.acknowledge.all')}
         about={listText([...here, ...group.map(({ alert }) => alertValueText(alert))])}
-        subject={{ kind: 'value', timeMs: first.alert.timeMs }}
+        subject={{ kind: 'value', when: first.alert.when }}
       />
     </div>
   );
 }
 
 function UrgentValue({ chart, alert }: ChartAlert) {
-  const { id, records, timeMs, firstMs, lastMs, episodes, isCorrected } = alert;
+  const { id, records, when, firstMs, lastMs, episodes, isCorrected } = alert;
   const value = alertValueText(alert);
   // A score has a record for each value, so its records are not a number of alerts.
   const isScore = value.includes('NEWS2');
@@ -115,7 +115,7 @@ function UrgentValue({ chart, alert }: ChartAlert) {
       {episodes.length > 0 ? (
         <EpisodeLines episodes={episodes} />
       ) : (
-        listText([recentTimeText(timeMs), ...(lastMs > firstMs ? [run] : [])], ' · ')
+        listText([whenText(when, recentTimeText), ...(lastMs > firstMs ? [run] : [])], ' · ')
       )}{' '}
       {isCorrected ? <Tag>{t('urgent.corrected')}</Tag> : null}
     </p>
@@ -164,7 +164,7 @@ function EntryToReview({ chart, entry = '' }: FrameProps) {
         records={[entry]}
         text={t('urgent.review.done')}
         about={t('urgent.banner.this')}
-        subject={{ kind: 'results', timeMs: work.review.newestMs }}
+        subject={{ kind: 'results', when: work.review.newestMs }}
       />
     </div>
   ) : null;

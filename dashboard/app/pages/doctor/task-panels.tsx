@@ -106,7 +106,7 @@ function UnreadRows({ count }: { count: number }) {
           to={`/doctor/patients/${id}?form=message`}
           icon="message"
           title={<Literal>{personNameText(name, id)}</Literal>}
-          time={<Ago atMs={timeMs} />}
+          time={<Ago when={timeMs} />}
         >
           <Tag tone="busy">{t('contact.waiting', { count: unread })}</Tag>
         </ListRow>
@@ -134,7 +134,7 @@ export function CorrectionRows({ only }: { only?: string }) {
             to={`/doctor/patients/${patient}/records/${record}`}
             icon="note"
             title={<Literal>{personNameText(name, patient)}</Literal>}
-            time={<Ago atMs={timeMs} />}
+            time={<Ago when={timeMs} />}
           >
             <Tag tone="busy">{t('contact.correction', { category: categoryName(category) })}</Tag>
           </ListRow>

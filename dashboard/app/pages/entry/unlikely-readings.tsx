@@ -39,7 +39,7 @@ export function UnlikelyReadings(props: {
       sign: measurementName(code),
       value: formatPhrase(`${convert(value)} ${unit}`),
       last: formatPhrase(inOwnUnit(last)),
-      date: last.date === undefined ? dateText(last.timeMs) : formatPhrase({ date: last.date }),
+      date: dateText(last.when),
     };
     return (
       <Notice

@@ -1,4 +1,5 @@
 import '../record/record.css';
+import { localStartMs } from '#base';
 import { useEffect, useRef } from 'preact/hooks';
 import type { AppStatus } from '#client/sdk';
 import {
@@ -11,7 +12,7 @@ import {
   Panel,
   ResultFlags,
   Tag,
-  Time,
+  DateOrTime,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -213,7 +214,7 @@ function Device({ patient, device, app, reading, base, onExtended, onRevoke }: D
 /** An app's gateway may know of a reading that has not reached the record yet. */
 function LastReading({ reading, app, base }: Omit<DeviceFacts, 'device'>) {
   const last = reading?.last;
-  if (app && (last === undefined || (app.lastReadingMs ?? 0) > last.timeMs))
+  if (app && (last === undefined || (app.lastReadingMs ?? 0) > localStartMs(last.when)))
     return <>{lastReadingText(app)}</>;
   if (reading === undefined) return null;
   if (last === undefined)
@@ -230,7 +231,7 @@ function LastReading({ reading, app, base }: Omit<DeviceFacts, 'device'>) {
       <a class="last-reading" href={`${base}/records/${last.record}`}>
         {measurementName(last.code)} <Literal>{formatPhrase(inOwnUnit(last))}</Literal>
       </a>{' '}
-      <ResultFlags flags={last.flags} /> · <Time atMs={last.timeMs} />
+      <ResultFlags flags={last.flags} /> · <DateOrTime when={last.when} />
     </span>
   );
 }

@@ -1,10 +1,9 @@
-import { Literal, Panel, PatientBanner } from '../../design/index.ts';
+import { DateOrTime, Literal, Panel, PatientBanner } from '../../design/index.ts';
 import type { SummaryView } from '../../worker/record/patient-summary.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { KeyInformationSections } from './key-information.tsx';
 import { ResourceRow, ResourceTags } from './resource-row.tsx';
-import { EntryTime } from '../common/entry-time.tsx';
 
 /**
  * A patient summary: the patient's identity (unless the page already shows it), its date, and the key
@@ -20,14 +19,13 @@ export function PatientSummarySheet({
   /** Whether it also lists entries from after its date. */
   isLive?: boolean;
 }) {
-  const { asOfMs, asOfDate, banner, sections, others } = summary;
+  const { asOf, banner, sections, others } = summary;
   return (
     <div class="stack">
       {isAlone ? <PatientBanner banner={banner} /> : null}
       <p>
         <strong>
-          {t('record.summary.as-of')}{' '}
-          {asOfMs === null ? t('design.unknown') : <EntryTime date={asOfDate} storedMs={asOfMs} />}
+          {t('record.summary.as-of')} {asOf === null ? t('design.unknown') : <DateOrTime when={asOf} />}
         </strong>{' '}
         {isLive ? null : <span class="soft">{t('record.summary.later')}</span>}
       </p>

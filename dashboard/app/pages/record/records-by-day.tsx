@@ -31,10 +31,9 @@ export function RecordsByDay(props: {
   const { rows, base, label = t('record.list.list'), children } = props;
   // A Binary is shown with the document that refers to it, and a copy of readings with their other record.
   const listed = rows
-    .filter(({ read, series }) => read?.type !== 'Binary' && series?.readings !== 0)
-    // Readings that may be another patient's need their own row, for its warning and its link.
-    .map((row) => (row.read?.mayBeOtherPatient ? { ...row, series: null } : row));
-  const days = [...Map.groupBy(listed, ({ read }) => dayOf(read))];
+    .filter(({ read, series }) => read?.type !== 'Binary' && series?.length !== 0)
+    .flatMap(splitByDay);
+  const days = [...Map.groupBy(listed, dayOf)].toSorted(([a], [b]) => (a < b ? 1 : -1));
   const undated = days.find(([day]) => day === '')?.[1] ?? [];
   return (
     <section class="panel" aria-label={label}>
@@ -51,7 +50,13 @@ export function RecordsByDay(props: {
   );
 }
 
-const dayOf = (read: ResourceDisplayView | null): string => localDay(read?.written ?? '');
+/** A device's record once for each day of its readings. Those that may be another patient's need their own row, for its warning. */
+const splitByDay = (row: Row): Row[] =>
+  row.series === null || row.read?.mayBeOtherPatient
+    ? [{ ...row, series: null }]
+    : row.series.map((day) => ({ ...row, series: [day] }));
+
+const dayOf = ({ read, series }: Row): string => series?.[0]?.day ?? localDay(read?.written ?? '');
 
 /** `14:05`; empty for a record that has only a date. */
 const clockOf = (read: ResourceDisplayView | null): string =>

@@ -1,3 +1,4 @@
+import { localStartMs, type CalendarDate } from '#base';
 import { useMemo, useState } from 'preact/hooks';
 import { SelectField } from '../../design/index.ts';
 import { Plot } from '../../design/plot/plot.tsx';
@@ -40,13 +41,17 @@ const wordsOf = (text: string): string =>
     .replaceAll(/[^\p{L}\d]+/gu, ' ')
     .trim()} `;
 
-function seriesOf({ code, name, unit, points }: Trend): PlotSeries {
+function seriesOf({ code, name, unit, interval, points }: Trend): PlotSeries {
+  // A study counts its days and months in UTC.
+  const dates = points.map(
+    ({ timeMs }) => new Date(timeMs).toISOString().slice(0, interval === 'day' ? 10 : 7) as CalendarDate,
+  );
   const label = measureText(code, name);
   return {
     label,
     unit: currentLocale().unit(unit),
-    isByDay: true,
-    timesMs: points.map(({ timeMs }) => timeMs),
+    dates,
+    timesMs: dates.map(localStartMs),
     lines: [{ label, values: points.map(({ mean }) => mean) }],
   };
 }

@@ -56,12 +56,12 @@ function Values({ moments, news2, isPartial }: Exclude<LatestObservations, strin
         <div>
           <News2 score={news2} />{' '}
           <span class="soft small">
-            (<Ago atMs={news2.timeMs} />)
+            (<Ago when={news2.when} />)
           </span>
         </div>
       )}
-      {moments.map(({ timeMs, date, values }) => (
-        <ul key={date ?? timeMs} class="latest-observations">
+      {moments.map(({ when, values }) => (
+        <ul key={when} class="latest-observations">
           {values.map(({ code, value, reading, details, flags, unchecked, unconfirmed }) => (
             <li key={code}>
               <span class="soft small">
@@ -80,7 +80,7 @@ function Values({ moments, news2, isPartial }: Exclude<LatestObservations, strin
             </li>
           ))}
           <li class="soft small">
-            {date === undefined ? <Ago atMs={timeMs} /> : <Literal>{formatPhrase({ date })}</Literal>}
+            <Ago when={when} />
           </li>
         </ul>
       ))}

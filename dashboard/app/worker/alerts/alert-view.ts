@@ -1,12 +1,16 @@
+import { whenOf, type When } from '#base';
 import { toHex } from '#crypto';
 import { isReplaced, type Alert, type AlertEpisode } from '#client/sdk';
-import { createRecordContext, type Resource } from '#client/clinical';
+import { createRecordContext, effectiveOf, type Resource } from '#client/clinical';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 
-export interface EpisodeView extends Omit<AlertEpisode, 'worst' | 'latest'> {
+export interface EpisodeView extends Omit<AlertEpisode, 'worst' | 'latest' | 'startMs' | 'endMs'> {
+  /** When the first reading beyond the limit was measured, and the time from then to the last. */
+  start: When;
+  durationMs: number;
   worst: ResourceDisplayView;
   latest: ResourceDisplayView;
-  latestMs: number;
+  latestWhen: When;
 }
 
 /** An alert prepared for display. Ids are hex. */
@@ -14,7 +18,7 @@ export interface AlertView {
   /** The record with the worst value. */
   id: string;
   read: ResourceDisplayView;
-  timeMs: number;
+  when: When;
   /** All records of the alert, and when the first and last were written. */
   records: string[];
   firstMs: number;
@@ -28,18 +32,23 @@ export interface AlertView {
 export const valueView = (resource: Resource): ResourceDisplayView =>
   resourceDisplayView(resource, createRecordContext([resource], { nowMs: Date.now() }));
 
-export const episodeView = ({ worst, latest, ...episode }: AlertEpisode): EpisodeView => ({
+const measuredWhen = ({ resource, timeMs }: Pick<Alert, 'resource' | 'timeMs'>): When =>
+  whenOf(effectiveOf(resource), timeMs);
+
+export const episodeView = ({ worst, latest, startMs, endMs, ...episode }: AlertEpisode): EpisodeView => ({
   ...episode,
+  start: worst.timeMs === startMs ? measuredWhen(worst) : startMs,
+  durationMs: endMs - startMs,
   worst: valueView(worst.resource),
   latest: valueView(latest.resource),
-  latestMs: latest.timeMs,
+  latestWhen: measuredWhen(latest),
 });
 
 export function alertView({ resource, timeMs, hit, hits, episodes }: Alert): AlertView {
   return {
     id: toHex(hit.recordId),
     read: valueView(resource),
-    timeMs,
+    when: measuredWhen({ resource, timeMs }),
     records: hits.map(({ recordId }) => toHex(recordId)),
     firstMs: (hits[0] ?? hit).timeMs,
     lastMs: (hits.at(-1) ?? hit).timeMs,

@@ -10,6 +10,7 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
+import { sortingMs } from '../../i18n/local-time.ts';
 import { chartOf, type ChartAccess } from '../record/chart-access.ts';
 import { loadDisplayContext } from '../record/display-context.ts';
 import { allowingGaps, findHits, openHits, openVersions } from '../record/find-and-open.ts';
@@ -233,7 +234,7 @@ function linesOf(holder: JsonObject, context: RecordContext, lines = new Set<Res
 function byReport(results: readonly WaitingResult[]): WaitingResult[][] {
   const isMarked = (report: readonly WaitingResult[]): number => Number(report.some((one) => one.isMarked));
   const timeOf = (report: readonly WaitingResult[]): number =>
-    Math.max(...report.map(({ read }) => Date.parse(read.written) || 0));
+    Math.max(...report.map(({ read }) => sortingMs(read.written)));
   return [...Map.groupBy(results, ({ id, report }) => report?.id ?? id).values()]
     .map((report) => report.toSorted((a, b) => a.position - b.position))
     .toSorted((a, b) => isMarked(b) - isMarked(a) || timeOf(b) - timeOf(a));

@@ -200,7 +200,7 @@ export function urgentView(item: ItemOf<'urgent-value'>): AlertView {
     id: toHex(record),
     read: valueView(resource),
     records: hexIds(records),
-    timeMs,
+    when: item.date ?? timeMs,
     firstMs,
     lastMs,
     isCorrected,

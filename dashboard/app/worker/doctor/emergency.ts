@@ -1,4 +1,4 @@
-import { HOUR_MS } from '#base';
+import { HOUR_MS, localStartMs } from '#base';
 import { toHex } from '#crypto';
 import type { EmergencyReason } from '#consensus/ledger';
 import { buildDisplayContext, parseRecordResource, UNNAMED_PATIENT } from '#client/sdk';
@@ -182,7 +182,7 @@ export async function openEmergencyAsDoctor(
       const view = patientSummaryView(record, live, hasUnreadable);
       return view === undefined ? [] : [{ record, view }];
     })
-    .toSorted((a, b) => (b.view.asOfMs ?? 0) - (a.view.asOfMs ?? 0));
+    .toSorted((a, b) => localStartMs(b.view.asOf ?? 0) - localStartMs(a.view.asOf ?? 0));
   const displayContext = buildDisplayContext(current, undefined, { calendar: 'reader' });
   return {
     summary: summaries[0]?.view ?? (isLive ? liveSummaryView(live, hasUnreadable) : null),

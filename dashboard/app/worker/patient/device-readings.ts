@@ -10,6 +10,7 @@ import {
   toSeriesRecord,
   type Hit,
 } from '#client/sdk';
+import { newestFirst } from '../../i18n/local-time.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { loadDisplayContext } from '../record/display-context.ts';
 import { allowingGaps, findHits, openHits } from '../record/find-and-open.ts';
@@ -77,6 +78,6 @@ async function readDevice(chart: ChartAccess, { writer, timeMs }: RecordEntry): 
     device: toHex(writer),
     sentMs: timeMs,
     sources: [...new Set(sources)].toSorted(),
-    last: latestVitals(series).toSorted((a, b) => b.timeMs - a.timeMs)[0],
+    last: latestVitals(series).toSorted(newestFirst)[0],
   };
 }

@@ -1,3 +1,4 @@
+import { localStartMs } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import { isReplaced, SUMMARY_KEYWORD, writeOwnerOnce } from '#client/sdk';
 import { verdictOf, type EmergencyVerdict } from '#consensus/ledger';
@@ -56,7 +57,7 @@ export async function getEmergencySummary(
   ]);
   // Two people may each have created a summary independently.
   const views = records.flatMap((record) => patientSummaryView(record) ?? []);
-  return views.toSorted((a, b) => (b.asOfMs ?? 0) - (a.asOfMs ?? 0))[0] ?? null;
+  return views.toSorted((a, b) => localStartMs(b.asOf ?? 0) - localStartMs(a.asOf ?? 0))[0] ?? null;
 }
 
 export async function getEmergencySettings(

@@ -1,7 +1,15 @@
 import { localDay } from '../../i18n/local-time.ts';
 import type { RecordListRow } from './record-list.ts';
 
+/** The day on which a record begins. A device's readings may go on into the next. */
 const dayOf = ({ read }: RecordListRow): string => localDay(read?.written ?? '');
+
+/** The row with only its readings of some days; nothing if it has none on them. */
+function onDays(row: RecordListRow, isWanted: (day: string) => boolean): RecordListRow[] {
+  if (!row.series?.length) return isWanted(dayOf(row)) ? [row] : [];
+  const series = row.series.filter(({ day }) => isWanted(day));
+  return series.length === 0 ? [] : [{ ...row, series }];
+}
 
 /**
  * The first `count` rows plus the rest of their last day, unless that would more than double them. Device
@@ -11,8 +19,12 @@ const dayOf = ({ read }: RecordListRow): string => localDay(read?.written ?? '')
 export function takeWholeDays(rows: readonly RecordListRow[], count: number): RecordListRow[] {
   const shown = rows.slice(0, count);
   const last = shown.at(-1);
-  const rest = rows.slice(count).filter((row) => last !== undefined && dayOf(row) === dayOf(last));
-  return [...shown, ...(rest.length <= count ? rest : rest.filter(({ series }) => series !== null))];
+  if (last === undefined) return [];
+  const lastDay = dayOf(last);
+  const rest = rows.slice(count).flatMap((row) => onDays(row, (day) => day >= lastDay));
+  const taken = [...shown, ...(rest.length <= count ? rest : rest.filter(({ series }) => series !== null))];
+  // If no record is left for a later page, none may lose its earlier readings.
+  return taken.length === rows.length ? [...rows] : taken;
 }
 
 /**
@@ -29,6 +41,7 @@ export function dropPartialDay(
     measured.filter(({ writer }) => devices.has(writer)).map((row) => [row.writer, dayOf(row)]),
   );
   const begun = [...oldest.values()].toSorted().at(-1);
-  if (begun === undefined || !measured.some((row) => dayOf(row) > begun)) return rows;
-  return rows.filter((row) => row.series === null || dayOf(row) > begun);
+  if (begun === undefined) return rows;
+  const kept = rows.flatMap((row) => (row.series === null ? row : onDays(row, (day) => day > begun)));
+  return kept.some(({ series }) => series !== null) ? kept : rows;
 }

@@ -1,3 +1,4 @@
+import { whenOf, type When } from '#base';
 import { parseRecordResource, saysUnreadable, SUMMARY_KEYWORD, type OpenedRecord } from '#client/sdk';
 import {
   at,
@@ -21,9 +22,7 @@ import { resourceDisplayView, type ResourceDisplayView } from './resource-view.t
  */
 export interface SummaryView extends Omit<KeyInformationView, 'proof'> {
   /** When it was written; null if unknown. */
-  asOfMs: number | null;
-  /** Set if the document gives no time of day. */
-  asOfDate?: string;
+  asOf: When | null;
   others: ResourceDisplayView[];
 }
 
@@ -75,8 +74,7 @@ export function patientSummaryView(
   );
   return {
     ...keyInformation,
-    asOfMs: Number.isNaN(asOfMs) ? null : asOfMs,
-    ...(!written.includes('T') && { asOfDate: written }),
+    asOf: Number.isNaN(asOfMs) ? null : whenOf(written, asOfMs),
     others: entries
       .filter(({ resource }) => !held.has(resource) && !FRAME.includes(resource.resourceType))
       .map(({ resource }) => resourceDisplayView(resource, displayContext))
@@ -92,5 +90,5 @@ export function liveSummaryView(live: readonly Resource[], hasUnreadable: boolea
     [],
     hasUnreadable ? 'unreadable' : null,
   );
-  return { ...keyInformation, asOfMs: nowMs, others: [] };
+  return { ...keyInformation, asOf: nowMs, others: [] };
 }

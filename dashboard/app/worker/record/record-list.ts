@@ -5,6 +5,7 @@ import {
   NOTES_CATEGORY,
   originalOf,
   parseRecordResource,
+  toSeriesRecord,
   withoutRepeatedReadings,
   type Hit,
   type KeyRecords,
@@ -19,6 +20,7 @@ import {
   type Phrase,
   type RecordContext,
 } from '#client/clinical';
+import { sortingMs } from '../../i18n/local-time.ts';
 import { lookUpPeople } from '../directory.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { writerFacts } from './authorship.ts';
@@ -50,8 +52,8 @@ export interface RecordListRow extends RecordFacts {
   isWithheld: boolean;
   /** The beginning of a note's text; empty for other records. */
   excerpt: string;
-  /** Set for sampled data that a plot shows. */
-  series: SampledRow | null;
+  /** Set for sampled data that a plot shows: its readings on each of the reader's days. */
+  series: SampledRow[] | null;
   /** The sentences in which a search found its words, each match between two `MATCH_MARK`s. */
   sentences?: Phrase[];
   /** Set if a search found the record only in its text. */
@@ -314,7 +316,10 @@ export async function recordRows(
   const series =
     sampled.length === 0
       ? undefined
-      : (await import('./measurements/sampled-rows.ts')).sampledRows(sampled, displayContext);
+      : (await import('./measurements/sampled-rows.ts')).sampledRows(
+          sampled.map(toSeriesRecord),
+          displayContext,
+        );
   const rows = [...entries].map(([record, behind]) => ({
     ...withUnchecked(recordFacts(client, record, marked), behind, displayContext),
     ...writerFacts(chart, who(originalOf(record.hit).writer)),
@@ -323,8 +328,9 @@ export async function recordRows(
     excerpt: noteExcerpt(parseRecordResource(record), displayContext),
     series: series?.get(toHex(record.hit.recordId)) ?? null,
   }));
-  const whenOf = ({ read }: RecordListRow): number => Date.parse(read?.written ?? '') || 0;
-  return rows.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
+  return rows.toSorted(
+    (a, b) => sortingMs(b.read?.written) - sortingMs(a.read?.written) || b.height - a.height,
+  );
 }
 
 /**

@@ -1,4 +1,5 @@
 /** The pages end a patient's last care only after showing what is left without an owner. */
+import type { When } from '#base';
 import { toHex } from '#crypto';
 import {
   ClientError,
@@ -23,7 +24,7 @@ export interface PeriodInput {
 export interface DischargeView {
   isLastCare: boolean;
   needsClinician: boolean;
-  items: (Pick<WorkItem, 'id' | 'kind' | 'timeMs'> & { alert: AlertView | null })[];
+  items: (Pick<WorkItem, 'id' | 'kind'> & { when: When; alert: AlertView | null })[];
   devices: number;
   complete: boolean;
   /** Identifies everything that this view shows. Pass it to `discharge`. */
@@ -56,7 +57,7 @@ async function readDischarge(
     items: items.map((item) => ({
       id: item.id,
       kind: item.kind,
-      timeMs: item.timeMs,
+      when: item.date ?? item.timeMs,
       alert: item.kind === 'urgent-value' ? urgentView(item) : null,
     })),
     devices: devices.length,

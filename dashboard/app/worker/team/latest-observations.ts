@@ -1,4 +1,5 @@
 /** Loads the latest vital signs for rows of a patient list, from people and devices alike. */
+import { whenOf, type When } from '#base';
 import { equalBytes, toHex } from '#crypto';
 import type { Phrase } from '#client/clinical';
 import { treatingShares } from '#consensus/ledger';
@@ -15,6 +16,7 @@ import {
   type KnownValue,
   type ScoredSet,
 } from '#client/sdk';
+import { newestFirst } from '../../i18n/local-time.ts';
 import { careIndex } from '../care-index.ts';
 import { parseHexId } from '../directory.ts';
 import { chartOf, listChartAccess, type ChartAccess } from '../record/chart-access.ts';
@@ -39,9 +41,7 @@ export type LatestObservations =
   | {
       /** The newest value of each sign, grouped by their time, newest first. */
       moments: {
-        timeMs: number;
-        /** Set if the source gave no time of day. */
-        date?: string;
+        when: When;
         values: WardValue[];
       }[];
       news2: ScoredSet | undefined;
@@ -167,20 +167,19 @@ async function readRow(chart: ChartAccess, signs: NewestSigns): Promise<Row> {
     birthDate = context.birthDate;
     return { context, score: scoredSets(records, context)[0] };
   });
-  const vitals: (WardValue & Pick<VitalView, 'timeMs' | 'date'>)[] = [
+  const vitals: (WardValue & Pick<VitalView, 'when'>)[] = [
     ...latestVitals(series),
-    ...unconfirmed.map(({ name, written, ...one }) => ({
+    ...unconfirmed.map(({ name, written, timeMs, ...one }) => ({
       ...one,
       unconfirmed: name,
-      ...(!written.includes('T') && { date: written }),
+      when: whenOf(written, timeMs),
     })),
   ];
   const isSettled = isComplete && (vitals.length === 0 || (await isAgeRead(chart, birthDate)));
   const isPartial = !isSettled || isCapped;
   if (vitals.length === 0) return { latest: isEmpty && !isPartial ? 'none' : 'unread', isSettled };
-  const moments = [...Map.groupBy(vitals, ({ timeMs, date }) => date ?? timeMs)].map(([when, same]) => ({
-    timeMs: same[0]?.timeMs ?? 0,
-    ...(typeof when === 'string' && { date: when }),
+  const moments = [...Map.groupBy(vitals, ({ when }) => when)].map(([when, same]) => ({
+    when,
     values: same.map(({ code, value, reading, details, flags, unchecked, unconfirmed: name }) => ({
       code,
       value,
@@ -191,7 +190,7 @@ async function readRow(chart: ChartAccess, signs: NewestSigns): Promise<Row> {
       ...(name && { unconfirmed: name }),
     })),
   }));
-  moments.sort((a, b) => b.timeMs - a.timeMs);
+  moments.sort(newestFirst);
   return { latest: { moments, news2: score, ...(isPartial && { isPartial }) }, isSettled };
 }
 

@@ -31,7 +31,7 @@ async function panelsWith(work: object) {
     id: '01',
     records: ['01'],
     read: valueView(pulse),
-    timeMs: 0,
+    when: 0,
     firstMs: 0,
     lastMs: 0,
     episodes: [],

@@ -102,7 +102,7 @@ it('counts the rows that a printed table leaves out', async () => {
 });
 
 const plotOf = (label: string, timesMs = [1_000, 9_000]) => ({
-  series: [{ label, unit: '', timesMs, lines: [{ label, values: timesMs.map(() => 120) }] }],
+  series: [{ label, unit: '', timesMs, dates: [], lines: [{ label, values: timesMs.map(() => 120) }] }],
 });
 
 it('keeps the zoom of a plot through a refresh, but not for another quantity', async () => {

@@ -96,7 +96,7 @@ it('a comment outlives its row, is saved once, and acknowledges only what was on
     chart: { patient: 'p', grant: null },
     text: 'Acknowledge',
     about: 'Potassium 6.9',
-    subject: { kind: 'value', timeMs: 0 },
+    subject: { kind: 'value', when: 0 },
   };
   const row = await show(AcknowledgeButton, { ...props, records: ['seen'] });
   await press(/^Add a comment/);
@@ -180,11 +180,20 @@ it('the trends can be printed with their period, mark a new dose and lead to eac
       omittedDirectives: '',
     },
     found: [
-      { code: '8867-4', name: null, unit: '/min', spanMs, timesMs: [spanMs[0]], lines: [line], doubted: 0 },
+      {
+        code: '8867-4',
+        name: null,
+        unit: '/min',
+        spanMs,
+        timesMs: [spanMs[0]],
+        dates: [],
+        lines: [line],
+        doubted: 0,
+      },
     ],
     proof: {},
   });
-  const change = { kind: 'changed', name: 'Metoprolol', dose: 'Two daily', record: 'cd', timeMs: spanMs[1] };
+  const change = { kind: 'changed', name: 'Metoprolol', dose: 'Two daily', record: 'cd', when: spanMs[1] };
   worker.answer('record.getPlottedMedicines', { marks: [change], isPartial: false, sections: [], gap: null });
   vi.stubGlobal('print', vi.fn());
   onTestFinished(() => void vi.unstubAllGlobals());

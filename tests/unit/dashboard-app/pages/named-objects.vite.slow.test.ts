@@ -120,7 +120,7 @@ it('names the doctor whom a patient with an urgent value should phone', async ()
   worker.answer('phone.listDoctorNames', [{ id: 'a', name: 'Alice Berg', home: 'north' }]);
   const read = { type: 'Observation', head: 'Heart rate', value: '171', parts: [], flags: [] };
   const alerts = [
-    { id: '01', records: ['01'], read, timeMs: 0, firstMs: 0, lastMs: 0, episodes: [], seenBy: null },
+    { id: '01', records: ['01'], read, when: 0, firstMs: 0, lastMs: 0, episodes: [], seenBy: null },
   ];
   await show(AlertPanels, { state: { kind: 'ready', value: { alerts, mailed: [], isChosen: true } } });
   expect(textOf()).toMatch(/phone your doctor.*Alice Berg \(north\)/);
@@ -150,6 +150,7 @@ it.each([
     unit: '°C',
     spanMs: [0, 9],
     timesMs: [5],
+    dates: [],
     lines: [line],
     doubted: 0,
   };

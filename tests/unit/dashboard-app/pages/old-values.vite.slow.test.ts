@@ -27,7 +27,7 @@ async function showStrip(beforeMs: number[], ageMs: number, { origin = 'sensed',
     flags: [],
   }));
   const series = [{ sign: HEART_RATE, readings: readings.toReversed() }];
-  const newest = { code: HEART_RATE.code, value: '148 /min', timeMs, origin, flags, doubted: 0 };
+  const newest = { code: HEART_RATE.code, value: '148 /min', when: timeMs, origin, flags, doubted: 0 };
   await show(Vitals, { view: { vitals: withCourses([newest], series, () => true), results: [] }, base: '' });
 }
 const mark = () =>

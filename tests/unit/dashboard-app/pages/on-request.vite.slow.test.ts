@@ -69,7 +69,7 @@ it.each([
     { record: 'b', code: '29463-7', numbers: [{ value: 60 }], flags: [] },
   ];
   const latest = records.map((record) => ({ record }));
-  await show(ObservationTable, { sets: [{ timeMs: 0, values }], earlier: 0, latest, base: '' });
+  await show(ObservationTable, { sets: [{ when: 0, values }], earlier: 0, latest, base: '' });
   expect(screen.queryByRole('table') !== null).toBe(isShown);
 });
 

@@ -178,6 +178,7 @@ describe('a plot', () => {
     const values = timesMs.map((_, i) => 60 + (i % 24));
     const whole = {
       timesMs,
+      dates: [],
       lines: [{ label: '', values, isEntered: values.map(() => 1) }],
       unit: '',
       label: '',

@@ -33,7 +33,7 @@ const observation = { resourceType: 'Observation', status: 'final', effectiveDat
 
 it('dates and flags the results of a summary', async () => {
   const others = [viewOf({ ...observation, ...result('Potassium', 6.9, 'HH') })];
-  const summary = { asOfMs: null, banner: {}, sections: [], others };
+  const summary = { asOf: null, banner: {}, sections: [], others };
   expect(await shown(PatientSummarySheet, { summary, isAlone: false })).toMatch(/6\.9.*04-Mar-2019.*Urgent/);
 });
 
@@ -53,7 +53,8 @@ it('puts the flag of a panel beside the value that has it', async () => {
 });
 
 it("warns of device readings that may be another patient's", async () => {
-  const series = { code: '8867-4', readings: 2, extremes: [[{ value: 60 }, { value: 170 }]], flags: [] };
+  const extremes = [[{ value: 60 }, { value: 170 }]];
+  const series = [{ day: '2019-03-04', code: '8867-4', readings: 2, extremes, flags: [] }];
   const read = viewOf(observation);
   expect(await listed({ series, read })).toContain('Device readings');
   const doubted = { ...read, head: { word: 'other-patient' }, mayBeOtherPatient: true };
@@ -63,7 +64,7 @@ it("warns of device readings that may be another patient's", async () => {
 it('shows the early warning score of a set that has only one number', async () => {
   const values = [{ code: '9279-1', record: '1', numbers: [{ value: 30 }], flags: [] }];
   const news2 = { total: 8, isComplete: false, findings: ['unresponsive', 'oxygen'] };
-  const sets = [{ timeMs: 0, values, news2 }];
+  const sets = [{ when: 0, values, news2 }];
   expect(await shown(ObservationTable, { sets, earlier: 0, latest: [], base: '' })).toContain('at least 8');
 });
 
@@ -168,7 +169,7 @@ it('invents no day for observations that are dated by their month', async () => 
 
 it('shows a set that has findings but no number', async () => {
   const news2 = { total: 5, isComplete: false, findings: ['unresponsive', 'oxygen'] };
-  const sets = [{ timeMs: 0, values: [], news2 }];
+  const sets = [{ when: 0, values: [], news2 }];
   expect(await shown(ObservationTable, { sets, earlier: 0, latest: [], base: '' })).toContain('at least 5');
 });
 
@@ -178,7 +179,7 @@ it('does not say that a measure is unshared when only the chosen period is empty
 });
 
 it.each([
-  ['2024-03-05', /^Tue 05-Mar-2024$/],
+  ['2024-03-05', /^05-Mar-2024$/],
   ['2024-03-05T12:00:00Z', /\d\d:\d\d/],
 ])('gives an episode of %s a time of day only if its value has one', async (effectiveDateTime, expected) => {
   const pulse = measure(

@@ -38,7 +38,7 @@ const read = {
   flags: [],
   struck: null,
 };
-const pulse = { id: 'r', records: ['r'], read, episodes: [], timeMs: Date.now(), seenBy: null };
+const pulse = { id: 'r', records: ['r'], read, episodes: [], when: Date.now(), seenBy: null };
 const alerts = (...all) => ({ alerts: all, mailed: [], hasDoctor: true, isChosen: true });
 const saved = {
   written: { id: 'r', height: 1 },
@@ -92,7 +92,7 @@ it.each([
 });
 
 it('prints the values of a row only while they are kept current', async () => {
-  const moments = [{ timeMs: Date.now(), values: [{ code: '8867-4', value: '70 /min', flags: [] }] }];
+  const moments = [{ when: Date.now(), values: [{ code: '8867-4', value: '70 /min', flags: [] }] }];
   const props = { latest: { moments }, onView: () => undefined };
   const { container, update } = await show(Observations, { ...props, isFollowed: true });
   const paper = () =>

@@ -13,7 +13,7 @@ const linesOf = (text: string): RecordListRow[] =>
         id,
         writer: id.slice(1),
         read: { written: `2026-11-0${id[0]}T08:00:00Z` },
-        series: id.length > 1 ? { code: '8867-4', readings: 60 } : null,
+        series: id.length > 1 ? [{ day: `2026-11-0${id[0]}`, code: '8867-4', readings: 60 }] : null,
       }) as RecordListRow,
   );
 const textOf = (rows: readonly RecordListRow[]): string => rows.map(({ id }) => id).join(' ');
@@ -37,3 +37,19 @@ it.each([
     expect(textOf(dropPartialDay(linesOf(all), new Set(devices)))).toBe(shown);
   },
 );
+
+it('keeps a day whole although its first readings are in a record of the day before', () => {
+  const rows = linesOf('5w 5 4w 3w').map((row) => ({
+    ...row,
+    series: row.series && [...row.series, { ...row.series[0]!, day: `2026-11-0${Number(row.id[0]) + 1}` }],
+  }));
+  const daysOf = (some: readonly RecordListRow[]) =>
+    some
+      .flatMap(({ series }) => series ?? [])
+      .map(({ day }) => day.at(-1))
+      .toSorted()
+      .join('');
+  expect(daysOf(takeWholeDays(rows, 2))).toBe('556');
+  expect(daysOf(takeWholeDays(rows.slice(0, 3), 2))).toBe('4556');
+  expect(daysOf(dropPartialDay(rows, new Set(['w'])))).toBe('44556');
+});

@@ -110,8 +110,8 @@ describe('an emergency summary', () => {
     expect(linesIn(before.sections)['allergies']).toEqual([expect.stringMatching(/^none known \(/)]);
     const input = { file: fileOf(OLD_FACTS) };
     expect(await patientCalls['patient.importFile'](maria, input)).toMatchObject({ isDone: true, stored: 6 });
-    const { sections, asOfMs } = await summary();
-    expect(asOfMs).toBeGreaterThanOrEqual(before.asOfMs!);
+    const { sections, asOf } = await summary();
+    expect(asOf).toBeGreaterThanOrEqual(before.asOf!);
     expect(linesIn(sections)).toMatchObject({
       allergies: [expect.stringContaining('Amoxicillin')],
       alerts: ['Difficult airway'],
@@ -201,7 +201,7 @@ describe('an emergency summary', () => {
       mediaType: 'application/fhir+json',
       resource,
     } as unknown as OpenedRecord)!;
-    expect(view.asOfMs).toBeNull();
+    expect(view.asOf).toBeNull();
     expect(linesIn(view.sections)).toMatchObject({
       allergies: ['no information in these records'],
       conditions: ['Infarction, no date'],

@@ -111,7 +111,7 @@ it('a ward list row shows the most recently taken observations, even if earlier 
   }
   const [first, second] = Object.values(await getLatestObservations(page, { patients }));
   expect(first.moments).toMatchObject([
-    { timeMs: takenMs, values: [{ code: HEART_RATE.code, flags: ['critical', 'high'] }] },
+    { when: takenMs, values: [{ code: HEART_RATE.code, flags: ['critical', 'high'] }] },
   ]);
   expect(second).toBe('none');
 });

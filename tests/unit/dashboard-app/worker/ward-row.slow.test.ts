@@ -88,7 +88,7 @@ it('gives a value that has only a day no time', async () => {
   const { write, pulse, taken, row } = await openWard();
   const date = taken(24).effective.slice(0, 10);
   await write({ ...pulse(70, 0), effectiveDateTime: date });
-  expect(await row()).toMatchObject({ moments: [{ date }] });
+  expect(await row()).toMatchObject({ moments: [{ when: date }] });
 });
 
 it.each([

@@ -1,4 +1,5 @@
 import './lab-results.css';
+import { localStartMs } from '#base';
 import { useContext } from 'preact/hooks';
 import { Icon, LevelTag, Literal, Panel, ResultFlags, Table, UncheckedNote } from '../../../design/index.ts';
 import { rangeText } from '../../../design/plot/plot-series.ts';
@@ -59,7 +60,7 @@ export function LabResults({ view, base }: { view: LatestView; base: string }) {
               {
                 label: t('record.results.date'),
                 cell: ({ time }) => <Literal>{formatPhrase(time)}</Literal>,
-                sort: ({ timeMs }) => timeMs,
+                sort: ({ when }) => localStartMs(when),
               },
               {
                 label: t('latest.previous'),

@@ -121,15 +121,16 @@ function inChosenUnit(plot: SeriesView): SeriesView {
 }
 
 function toPlotSeries(plot: SeriesView, base: string): PlotSeries {
-  const { code, name, unit, spanMs, timesMs, lines } = inChosenUnit(plot);
+  const { code, name, unit, spanMs, timesMs, dates, lines } = inChosenUnit(plot);
   const label = name === null ? measurementName(code) : formatPhrase(name);
   return {
     spanMs,
     timesMs,
+    dates,
     unit: currentLocale().unit(unit),
     label,
     summary: <SummaryLine plot={plot} />,
-    ...(name === null ? {} : { gapMsMin: TEST_GAP_MS_MIN, isByDay: true }),
+    ...(name === null ? {} : { gapMsMin: TEST_GAP_MS_MIN }),
     lines: lines.map((line) => ({
       label: name === null ? measurementName(line.code) : label,
       values: line.values,

@@ -1,3 +1,4 @@
+import { localStartMs } from '#base';
 import { Fragment } from 'preact';
 import { Literal } from '../../../design/index.ts';
 import type { PlotEvent } from '../../../design/plot/plot-series.ts';
@@ -16,9 +17,9 @@ export const medicineEventsOf = (
   base: string,
 ): PlotEvent[] =>
   Array.from(
-    Map.groupBy(marks, ({ timeMs }) => dateText(timeMs)),
+    Map.groupBy(marks, ({ when }) => dateText(when)),
     ([day, same]) => ({
-      timeMs: Math.max(firstMs, same[0]?.timeMs ?? 0),
+      timeMs: Math.max(firstMs, localStartMs(same[0]?.when ?? 0)),
       description: (
         <>
           <Literal>{day}</Literal>

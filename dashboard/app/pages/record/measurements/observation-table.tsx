@@ -91,11 +91,14 @@ function Sets({ sets, base }: { sets: readonly ObservationSet[]; base: string })
         <thead>
           <tr>
             <th scope="col">{t('record.observations.order')}</th>
-            {sets.map(({ timeMs, date }, i) => (
+            {sets.map(({ when }, i) => (
               <th key={i} scope="col">
-                <time dateTime={date ?? new Date(timeMs).toISOString()} translate={false}>
-                  {date === undefined ? dateText(timeMs) : formatPhrase({ date })}{' '}
-                  {date === undefined ? <strong>{clockText(timeMs).slice(0, 5)}</strong> : null}
+                <time
+                  dateTime={typeof when === 'string' ? when : new Date(when).toISOString()}
+                  translate={false}
+                >
+                  {dateText(when)}{' '}
+                  {typeof when === 'number' ? <strong>{clockText(when).slice(0, 5)}</strong> : null}
                 </time>
               </th>
             ))}

@@ -1,6 +1,6 @@
 import './previous-value.css';
-import { DAY_MS } from '#base';
-import { Literal, Time } from '../../../design/index.ts';
+import { DAY_MS, localDate, localStartMs, type When } from '#base';
+import { DateOrTime, Literal } from '../../../design/index.ts';
 import { dateText } from '../../../i18n/format.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
@@ -12,15 +12,14 @@ import { inOwnUnit } from './other-units.ts';
 const CLOCK_SHOWN_MS = 7 * DAY_MS;
 
 /** Whether a value is old enough to get only its day. */
-export const isOld = ({ timeMs }: { timeMs: number }): boolean => Date.now() - timeMs > CLOCK_SHOWN_MS;
+export const isOld = ({ when }: { when: When }): boolean => Date.now() - localStartMs(when) > CLOCK_SHOWN_MS;
 
 /** When a vital sign was measured, and a warning if it may be another patient's. */
 export function ReadingTime({ reading, isDayOnly = false }: { reading: ReadingView; isDayOnly?: boolean }) {
-  const { date, timeMs, mayBeOtherPatient } = reading;
-  const day = date === undefined ? isDayOnly && dateText(timeMs) : formatPhrase({ date });
+  const { when, mayBeOtherPatient } = reading;
   return (
     <>
-      {day === false ? <Time atMs={timeMs} /> : <Literal>{day}</Literal>}
+      <DateOrTime when={isDayOnly ? localDate(when) : when} />
       {mayBeOtherPatient && <span> {formatPhrase({ word: 'other-patient' })}</span>}
     </>
   );
@@ -51,7 +50,6 @@ export function PreviousValue(props: { of: ReadingView | LabValueView | undefine
 
 function PreviousTime({ previous }: { previous: ReadingView | LabValueView }) {
   if (!('time' in previous)) return <ReadingTime reading={previous} isDayOnly={isOld(previous)} />;
-  const { time, timeMs } = previous;
-  const hasClock = typeof time === 'object' && 'date' in time && time.date.includes('T');
-  return <Literal>{isOld(previous) && hasClock ? dateText(timeMs) : formatPhrase(time)}</Literal>;
+  const { time, when } = previous;
+  return <Literal>{isOld(previous) && when !== 0 ? dateText(when) : formatPhrase(time)}</Literal>;
 }

@@ -143,8 +143,8 @@ function Cell({ results, base }: { results: readonly ResultCell[]; base: string 
     <td>
       {results.map((result, i) => (
         <div key={i}>
-          {results.length > 1 && result.hasTime ? (
-            <span class="soft">{clockText(result.timeMs).slice(0, 5)} </span>
+          {results.length > 1 && result.day !== '' && typeof result.when === 'number' ? (
+            <span class="soft">{clockText(result.when).slice(0, 5)} </span>
           ) : null}
           <a href={`${base}/records/${result.record}`}>
             <LabValue result={result} />

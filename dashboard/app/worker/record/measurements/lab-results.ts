@@ -1,3 +1,4 @@
+import { whenOf, type When } from '#base';
 import { toSeriesRecord, type OpenedRecord } from '#client/sdk';
 import {
   isSettledResult,
@@ -25,8 +26,8 @@ export interface LabValueView {
   /** Set for a glucose from a meter. */
   reading?: PlainReading | undefined;
   time: Phrase;
-  /** For sorting; 0 if it has no date. */
-  timeMs: number;
+  /** 0 if it has no date. */
+  when: When;
   flags: readonly ResultFlag[];
   unchecked?: UncheckedReason;
   /** Such as "preliminary", with the specimen and the comments; empty for a plain final result. */
@@ -46,7 +47,7 @@ export const valueView = (result: LabResult): LabValueView => ({
   record: result.recordId,
   value: result.text,
   time: labResultTime(result),
-  timeMs: Number.isFinite(result.fromMs) ? result.fromMs : 0,
+  when: Number.isFinite(result.fromMs) ? whenOf(result.written, result.fromMs) : 0,
   flags: result.flags,
   ...(result.unchecked && { unchecked: result.unchecked }),
   status: joinPhrases([result.status, result.remarks]),

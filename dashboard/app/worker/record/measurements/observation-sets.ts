@@ -1,4 +1,5 @@
 /** Observation sets: the vital signs that people entered for one moment. Readings from devices are not part of any. */
+import { whenOf, type When } from '#base';
 import {
   BLOOD_PRESSURE_PANEL,
   DIASTOLIC,
@@ -11,6 +12,7 @@ import {
   type SeriesReading,
   type UncheckedReason,
 } from '#client/clinical';
+import { newestFirst } from '../../../i18n/local-time.ts';
 import { vitalRank } from './vitals.ts';
 import type { ScoredSet } from '#client/sdk';
 import { plainPoint, type PlainReading } from './plain-reading.ts';
@@ -33,9 +35,7 @@ export interface ObservationValue {
 }
 
 export interface ObservationSet {
-  timeMs: number;
-  /** Set if the source gave no time of day. */
-  date?: string;
+  when: When;
   /** At most one for each sign, in the order of the vital sign tiles. */
   values: ObservationValue[];
   news2?: ScoredSet | undefined;
@@ -50,23 +50,19 @@ export function observationSets(series: readonly Series[]): ObservationSet[] {
       .filter(({ origin, written }) => origin === 'entered' && written !== undefined)
       .map((one) => ({ ...one, sign })),
   );
-  return [
-    ...Map.groupBy(entered, ({ timeMs, written }) => (written?.includes('T') ? timeMs : written)).values(),
-  ]
-    .flatMap((readings) => {
-      const { timeMs, written = '' } = readings[0] as SignReading;
-      const when = { timeMs, ...(!written.includes('T') && { date: written }) };
+  return [...Map.groupBy(entered, ({ timeMs, written }) => whenOf(written, timeMs))]
+    .flatMap(([when, readings]) => {
       const sets: ObservationSet[] = [];
       for (const parts of measurementsOf(readings)) {
         const value = valueOf(parts);
         const set = sets.find(({ values }) => values.every(({ code }) => code !== value.code));
-        if (set === undefined) sets.push({ ...when, values: [value] });
+        if (set === undefined) sets.push({ when, values: [value] });
         else set.values.push(value);
       }
       for (const { values } of sets) values.sort((a, b) => vitalRank(a.code) - vitalRank(b.code));
       return sets.toReversed();
     })
-    .toSorted((a, b) => b.timeMs - a.timeMs);
+    .toSorted(newestFirst);
 }
 
 /** Groups one moment's readings by record. Two halves of a blood pressure are paired if there is no third. */

@@ -1,5 +1,5 @@
 /** The medicines that accompany a plot: the current list, and the days on which one started, changed or stopped. */
-import { DAY_MS } from '#base';
+import { DAY_MS, localStartMs, whenOf, type When } from '#base';
 import { toHex } from '#crypto';
 import { changeOf, isByClinician, medicineEvents, wasChanged, type MedicineEvent } from '#client/clinical';
 import {
@@ -19,8 +19,7 @@ const VERSIONS_MAX = 16;
 const FINISHED_LISTED_MS = 92 * DAY_MS;
 
 export interface MedicineMark extends MedicineEvent {
-  /** A date without a time begins at the reader's midnight. */
-  timeMs: number;
+  when: When;
   /** The hex id of the entry's current version. */
   record: string;
 }
@@ -61,15 +60,18 @@ export async function getPlottedMedicines(
         ...doses.map((dose) => ({ ...dose, kind: 'changed' as const, name: first.name })),
         ...events,
       ];
-      return { marks: all.map((one) => ({ ...one, record: id, timeMs: startMs(one.date) })), isWhole };
+      return {
+        marks: all.map((one) => ({ ...one, record: id, when: whenOf(one.date, Date.parse(one.date)) })),
+        isWhole,
+      };
     }),
   );
-  const marks = entries.flatMap((one) => one.marks).filter(({ timeMs }) => timeMs >= fromMs);
+  const marks = entries.flatMap((one) => one.marks).filter(({ when }) => localStartMs(when) >= fromMs);
   const distinct = new Map(
-    marks.map((one) => [JSON.stringify([one.timeMs, one.kind, one.name, one.dose]), one]),
+    marks.map((one) => [JSON.stringify([one.when, one.kind, one.name, one.dose]), one]),
   );
   return {
-    marks: [...distinct.values()].toSorted((a, b) => a.timeMs - b.timeMs),
+    marks: [...distinct.values()].toSorted((a, b) => localStartMs(a.when) - localStartMs(b.when)),
     isPartial:
       view.proof === null ||
       view.proof.gap !== undefined ||
@@ -80,8 +82,6 @@ export async function getPlottedMedicines(
     gap: view.banner.gap,
   };
 }
-
-const startMs = (date: string): number => Date.parse(date.includes('T') ? date : `${date}T00:00`);
 
 /**
  * The changes of dose that later changes have replaced. An edit that overwrites a change ends the search, because it

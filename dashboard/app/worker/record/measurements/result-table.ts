@@ -8,7 +8,7 @@ import {
   type LabResultSeries,
   type Phrase,
 } from '#client/clinical';
-import { localDay } from '../../../i18n/local-time.ts';
+import { localDay, newestFirst } from '../../../i18n/local-time.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import { openDocumentReports } from '../document-reports.ts';
 import { findAndOpenRecords, openHits, openVersions, recentMonths } from '../find-and-open.ts';
@@ -23,7 +23,6 @@ const YEAR_MONTHS = 13;
 export interface ResultCell extends LabValueView {
   /** The reader's day, as far as the date has one; empty for an undated result. */
   day: string;
-  hasTime: boolean;
   /** The result's own range, in its own unit. An open side is infinite. */
   range?: [number, number];
 }
@@ -62,7 +61,7 @@ export async function getResultTable(
       .flatMap(({ results }) => results)
       .filter(({ recordId }) => shown.has(recordId))
       .map(cellOf)
-      .toSorted((a, b) => b.timeMs - a.timeMs),
+      .toSorted(newestFirst),
   }));
   // A panel that lends a range to one test also holds others.
   return { rows: rows.filter(({ results }) => results.length > 0), proof: withUnavailable(proof, chart) };
@@ -70,7 +69,7 @@ export async function getResultTable(
 
 function cellOf(result: LabResult): ResultCell {
   const { written = '', range, borrowedRemark, isConverted } = result;
-  const cell = { ...valueView(result), day: localDay(written), hasTime: written.includes('T') };
+  const cell = { ...valueView(result), day: localDay(written) };
   if (range === undefined || borrowedRemark !== undefined || isConverted) return cell;
   // The range has no unit, so the value must not be shown in the reader's.
   return { ...cell, reading: undefined, range: [range[0] ?? -Infinity, range[1] ?? Infinity] };

@@ -1,4 +1,4 @@
-import { DAY_MS } from '#base';
+import { DAY_MS, isCalendarDate, type CalendarDate } from '#base';
 import {
   DIASTOLIC,
   signScale,
@@ -32,6 +32,8 @@ export interface SeriesView {
   /** The requested period, up to now. */
   spanMs: [number, number];
   timesMs: Float64Array;
+  /** See `PlotSeries.dates`. */
+  dates: (CalendarDate | undefined)[];
   lines: {
     code: string;
     /** The normal range, or null if there is none. An open side is infinite. */
@@ -123,6 +125,7 @@ function plotOf(
     unit,
     spanMs: [fromMs ?? timesMs[0] ?? toMs, toMs],
     timesMs,
+    dates: datesOf(one),
     lines: group.map(({ sign, usual }, i) => ({
       code: sign.code,
       usual: usual === undefined ? null : [usual[0] * factor, usual[1] * factor],
@@ -138,6 +141,11 @@ function plotOf(
     doubted: rows.filter((row) => row.some((reading) => (reading?.flags.length ?? 0) > 0)).length,
     hasOtherPatient: rows.some((row) => row.some((reading) => reading?.mayBeOtherPatient)),
   };
+}
+
+function datesOf(values: readonly ({ written?: string | undefined } | undefined)[]): SeriesView['dates'] {
+  const dates = values.map((one) => (isCalendarDate(one?.written) ? one.written : undefined));
+  return dates.some(Boolean) ? dates : [];
 }
 
 function ownLimits(
@@ -185,6 +193,7 @@ export function labResultPlot(
     unit,
     spanMs: [timesMs[0] ?? toMs, toMs],
     timesMs,
+    dates: datesOf(numbers),
     lines: [
       {
         code,

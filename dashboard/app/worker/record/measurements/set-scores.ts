@@ -1,5 +1,6 @@
 import type { RecordContext } from '#client/clinical';
 import { scoredSets, type OpenedRecord } from '#client/sdk';
+import { newestFirst } from '../../../i18n/local-time.ts';
 import type { ObservationSet } from './observation-sets.ts';
 
 /** Puts each NEWS2 into the newest column that has one of its values. Findings without a number get a column of their own. */
@@ -11,7 +12,7 @@ export function addScores(
   for (const score of scoredSets(records, context)) {
     const set = sets.find(({ values }) => values.some(({ record }) => score.records.includes(record)));
     if (set !== undefined) set.news2 ??= score;
-    else if (score.findings.length > 0) sets.push({ timeMs: score.timeMs, values: [], news2: score });
+    else if (score.findings.length > 0) sets.push({ when: score.when, values: [], news2: score });
   }
-  sets.sort((a, b) => b.timeMs - a.timeMs);
+  sets.sort(newestFirst);
 }
