@@ -10,7 +10,13 @@ import type { PatientMessage } from './message.ts';
 import { HL7_SYSTEM } from '../codes/hl7-names.ts';
 import type { Visit } from './visit.ts';
 import { compareBirthDates } from '../identity/birth-date.ts';
-import { isRetiredName, isStated, retiredNames } from '../identity/stated-details.ts';
+import {
+  formerNames,
+  isRetiredName,
+  isSameSurname,
+  isStated,
+  withFormerSurnames,
+} from '../identity/stated-details.ts';
 
 const STATED_URL = `${HL7_SYSTEM}:stated`;
 
@@ -69,6 +75,14 @@ const plainValue = ({ value }: JsonObject): string | undefined => textOf(value)?
 const changesBirthDate = (sent: string, stored: string): boolean =>
   compareBirthDates(sent, stored) === 'different' || !/^(?:-01)*$/.test(sent.slice(stored.length));
 
+/** Whether a sender still has her former surname. One that lists her present surname too knows of the change. */
+function isStaleName(stored: Resource, sent: readonly JsonObject[]): boolean {
+  const has = (names: readonly JsonObject[], family: unknown): boolean =>
+    names.some((one) => isSameSurname(one['family'], family));
+  const isFormer = has(formerNames(stored), sent[0]?.['family']) && !has(sent, at(stored, 'name', 'family'));
+  return isFormer || isRetiredName(stored, sent[0]);
+}
+
 /** The record is shared with other institutions, so a less detailed value does not replace a fuller one. */
 function updatePatient(draft: ChartDraft, elements: JsonObject, isConfirmed: boolean): void {
   const stored = draft.get(draft.subject);
@@ -82,10 +96,8 @@ function updatePatient(draft: ChartDraft, elements: JsonObject, isConfirmed: boo
       .split(' ')
       .every((word, n) => word === words[n] || (/^\p{Lu}\.?$/u.test(word) && word[0] === words[n]?.[0]));
   };
-  if (!spellings(name).every(isKnown) && !isRetiredName(stored, objectsOf(name)[0])) {
-    const retired = retiredNames(stored).filter((one) => !objectsOf(name).some((sent) => isEqual(sent, one)));
-    next['name'] = [...objectsOf(name), ...retired];
-  }
+  if (!spellings(name).every(isKnown) && !isStaleName(stored, objectsOf(name)))
+    next['name'] = withFormerSurnames(stored, objectsOf(name));
   const born = textOf(stored['birthDate']) ?? '';
   if (typeof birthDate === 'string' && changesBirthDate(birthDate, born)) next['birthDate'] = birthDate;
   if (telecom !== undefined) {

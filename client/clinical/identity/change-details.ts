@@ -1,6 +1,7 @@
-import { contactPointsOf, currentName, deathOf } from '../datatypes/person.ts';
+import type { Clock } from '../datatypes/clock.ts';
+import { addressOf, contactPointsOf, currentName, deathOf } from '../datatypes/person.ts';
 import { objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
-import { isSameSurname, isStated, STATED_DETAIL_URL } from './stated-details.ts';
+import { DESK_REQUEST_URL, isSameSurname, isStated, STATED_DETAIL_URL } from './stated-details.ts';
 import { writtenMs } from './versions.ts';
 
 /** The argument of `chart.setDetails`. A missing field stays as it is. */
@@ -13,18 +14,34 @@ export interface DetailsChange {
   readonly family?: string;
 }
 
+/** The values that a `DetailsChange` replaces. */
+export const typedDetailsOf = (
+  person: JsonObject,
+  clock: Clock = { nowMs: Date.now() },
+): Required<DetailsChange> => ({
+  phone: textOf(contactPointsOf(person).find(({ system }) => system !== 'email')?.['value']) ?? '',
+  address: addressOf(person),
+  family: textOf(currentName(person, clock)?.['family']) ?? '',
+});
+
 /**
  * The next version of a Patient.
  * @param shown the patient as the chart shows her, completed from imports
+ * @param request the link of the desk's request that this version applies, and its sender's name
  */
 export function withDetails(
   stored: Resource,
   { phone, address, family }: DetailsChange,
   nowMs: number,
   shown: Resource = stored,
+  request?: { readonly link: string; readonly by: string },
 ): Resource {
   const next: Record<string, unknown> = { ...stored, text: undefined };
-  const extension = [...objectsOf(stored['extension'])];
+  const extension = objectsOf(stored['extension']).filter(({ url }) => !request || url !== DESK_REQUEST_URL);
+  if (request) {
+    const parts = Object.entries(request).map(([url, valueString]) => ({ url, valueString }));
+    extension.push({ url: DESK_REQUEST_URL, extension: parts });
+  }
   const set = (element: 'name' | 'telecom' | 'address', values: JsonObject[]): void => {
     next[element] = values.length === 0 ? undefined : values;
     if (!isStated(stored, element)) extension.push({ url: STATED_DETAIL_URL, valueCode: element });

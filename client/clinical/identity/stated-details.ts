@@ -1,6 +1,6 @@
 /** The name, phone and address that a person gave for the chart. Imports only fill their gaps. */
 import { fhirDateEndMs } from '../datatypes/date.ts';
-import { contactPointsOf, deathOf } from '../datatypes/person.ts';
+import { contactPointsOf, currentName, deathOf } from '../datatypes/person.ts';
 import { objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import { authorshipOf } from './authorship.ts';
@@ -11,12 +11,20 @@ import { writtenMs } from './versions.ts';
 /** The extension that names an element which somebody typed. A removed value is therefore not a gap. */
 export const STATED_DETAIL_URL = 'urn:phr-mesh:stated-detail';
 
+/** The extension that names the newest request of a desk that a Patient includes. A key holder signs the version. */
+export const DESK_REQUEST_URL = 'urn:phr-mesh:desk-request';
+
 const DEATH_ELEMENTS = ['deceasedBoolean', 'deceasedDateTime'];
 
 export const isStated = (person: JsonObject, element?: string): boolean =>
   objectsOf(person['extension']).some(
     ({ url, valueCode }) => url === STATED_DETAIL_URL && (element ?? valueCode) === valueCode,
   );
+
+export function appliedRequestOf(person: JsonObject, part: 'link' | 'by' = 'link'): string | undefined {
+  const request = objectsOf(person['extension']).find(({ url }) => url === DESK_REQUEST_URL);
+  return textOf(objectsOf(request?.['extension']).find(({ url }) => url === part)?.['valueString']);
+}
 
 /** The chart's own Patient that was saved last, by the ledger's time. */
 export const lastSavedPatient = (people: readonly Resource[]): Resource | undefined =>
@@ -118,8 +126,32 @@ export const isSameSurname = (a: unknown, b: unknown): boolean =>
   textOf(a)?.toUpperCase() === textOf(b)?.toUpperCase();
 
 /** The names that a typed surname has replaced. No feed or profile may bring one back. */
-export const retiredNames = (person: JsonObject): JsonObject[] =>
+const retiredNames = (person: JsonObject): JsonObject[] =>
   isStated(person, 'name') ? objectsOf(person['name']).filter(({ use }) => use === 'old') : [];
 
 export const isRetiredName = (person: JsonObject, name: JsonObject | undefined): boolean =>
   retiredNames(person).some(({ family }) => isSameSurname(family, name?.['family']));
+
+export const formerNames = (person: JsonObject): JsonObject[] =>
+  objectsOf(person['name']).filter(({ use }) => use === 'old' || use === 'maiden');
+
+/**
+ * The names that replace a Patient's, followed by the surnames that they drop, so that those keep finding her. A given name
+ * that is corrected is not kept, because it may have been her twin's.
+ */
+export function withFormerSurnames(stored: JsonObject, names: readonly JsonObject[]): JsonObject[] {
+  const clock = { nowMs: Date.now() };
+  const before = currentName(stored, clock);
+  const after = currentName({ name: names }, clock);
+  const all: JsonObject[] = [...(before ? [{ ...before, use: 'old' }] : []), ...formerNames(stored)];
+  const dropped = all.filter(
+    ({ family }, i) =>
+      textOf(family) && ![...names, ...all.slice(0, i)].some((one) => isSameSurname(one['family'], family)),
+  );
+  const given = after?.['given'];
+  const isCorrected = JSON.stringify(before?.['given']) !== JSON.stringify(given);
+  return [
+    ...names,
+    ...dropped.map((one) => (isCorrected ? { use: one['use'], family: one['family'], given } : one)),
+  ];
+}

@@ -71,6 +71,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   family: 'Family',
   patient: 'Patient',
   'another-person': 'Another person',
+  'changed-at-desk': 'last change at a desk by {name}',
   'somebody-else': 'Somebody else',
   'recorded-for': 'recorded for {name}; check that this is the patient',
   'subject-unsure': 'may be about somebody else',

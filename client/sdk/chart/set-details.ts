@@ -4,6 +4,8 @@ import { ClientError } from '#node/api';
 import type { SubmissionKey } from '../network/submission-key.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
 import { findListed } from '../reading/checkpoint/lists.ts';
+import { bestEffort } from '../reading/emergency/summary-updater.ts';
+import type { ChartRecords } from '../reading/entries/chart-records.ts';
 import { noteNewVersion, patientToTreat, type ChartContext } from '../reading/entries/context.ts';
 import { isOwner, writeOwnerOnce } from '../records/patient/owner-resource.ts';
 import { prepareResource } from '../records/store/resources.ts';
@@ -28,8 +30,10 @@ export async function setDetails(
   const { client } = context;
   const patient = await patientToTreat(context, options);
   if (equalBytes(patient, client.keys.id)) await writeOwnerOnce(client, patient, options);
+  // A desk's earlier change comes first, so that this one can replace it.
+  if (!context.records.share) await bestEffort(client.details.sync(patient, options));
   const write = async (upload: Upload): Promise<UploadedRecord[]> => {
-    const { hit, resource, shown } = await openPatient(context, patient, options);
+    const { hit, resource, shown } = await openPatient(context.records, patient, options);
     const changed = withDetails(resource, change, context.now(), shown);
     const { records } = await prepareResource(client, changed, { ...options, patient });
     const written = await upload(records.map((record) => ({ ...record, amends: hit })));
@@ -41,7 +45,8 @@ export async function setDetails(
 
 const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
 
-function checkChange(change: DetailsChange): void {
+/** @throws ClientError `input-invalid` */
+export function checkChange(change: DetailsChange): void {
   const given = Object.entries(isObject(change) ? change : {}).filter(([, value]) => value !== undefined);
   if (given.length === 0) throw invalid('give a phone, an address or a family name');
   for (const [field, value] of given) {
@@ -56,7 +61,7 @@ function checkChange(change: DetailsChange): void {
 }
 
 /** Opens the account's Patient, or else the imported one that names the chart. */
-async function openPatient({ records: chart }: ChartContext, patient: Uint8Array, options: CallOptions) {
+export async function openPatient(chart: ChartRecords, patient: Uint8Array, options: CallOptions) {
   const { hits } = await findListed(chart, 'identity', options);
   const records = await chart.openReadable(
     hits.filter((hit) => !isReplaced(hit)),

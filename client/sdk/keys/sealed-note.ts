@@ -20,6 +20,7 @@ import {
   utf8,
   type CID,
   type PublicKeys,
+  type SealKeyPair,
 } from '#crypto';
 import { readFormerKeys, readPerson, stateKeys, type Get } from '#consensus/ledger';
 import { ClientError } from '#node/api';
@@ -38,7 +39,7 @@ const BOXES_BYTES_MAX = 1024 * 1024;
 
 interface NoteReader {
   readonly id: Uint8Array;
-  readonly keys: PublicKeys;
+  readonly keys: Pick<PublicKeys, 'seal'>;
   /** This reader's own version of the note's text. */
   readonly text?: string;
 }
@@ -50,7 +51,7 @@ export const messageContext = ({ chainId }: Connection, from: Uint8Array, to: Ui
 /** Seals a box from the signed-in person. */
 export function sealTo(
   { backend, keys }: Connection,
-  recipient: PublicKeys,
+  recipient: Pick<PublicKeys, 'seal'>,
   context: Uint8Array,
   plaintext: Uint8Array,
 ): Uint8Array {
@@ -140,20 +141,26 @@ export function readNoteSender(
 }
 
 /**
- * Opens a note to the signed-in person, with the current or former keys. It never throws for a bad note, so
+ * Opens a note to the signed-in person, with the current or former keys, or to one of her teams. It never throws for a bad note, so
  * that one note cannot fail a list.
  * @param parse throws if the plaintext is malformed
  */
 export function openNote<T>(
   connection: Connection,
-  note: { readonly from: NoteSender; readonly box: Uint8Array; readonly context?: Uint8Array },
+  note: {
+    readonly from: NoteSender;
+    readonly box: Uint8Array;
+    readonly context?: Uint8Array;
+    readonly team?: { readonly id: Uint8Array; readonly seal: SealKeyPair };
+  },
   parse: (plaintext: Uint8Array) => T,
 ): OpenedNote<T> {
   const { backend, keys } = connection;
-  const { from, box, context = messageContext(connection, from.id, keys.id) } = note;
+  const reader = note.team ?? keys;
+  const { from, box, context = messageContext(connection, from.id, reader.id) } = note;
   let unsealed: ReturnType<typeof unsealBox>;
   try {
-    unsealed = unsealBox({ senderId: from.id, recipient: keys.seal, context, box });
+    unsealed = unsealBox({ senderId: from.id, recipient: reader.seal, context, box });
   } catch {
     return { kind: equalBytes(keys.id, personIdOf(keys.publicKeys)) ? 'invalid' : 'sealed' };
   }

@@ -3,6 +3,7 @@ import { fromHex, toHex } from '#crypto';
 import {
   ClientError,
   readAccountHead,
+  readAfterSync,
   readMemberships,
   readRunningCare,
   transactionSubjects,
@@ -69,10 +70,18 @@ export async function readChanges(
     for (const team of ids)
       for (const patient of await listPatients(client, team, options)) patients.add(patient);
   }
-  const [periods, versions] = await Promise.all([
-    readPeriods(client, [...patients], ids, options),
-    hasLists ? readVersions(client, [...patients], options) : undefined,
-  ]);
+  // A desk's change of details is applied first, so that no message is compared with an outdated name.
+  const [periods, versions] = await readAfterSync(
+    client.details.syncAll(
+      [...patients].map((one) => fromHex(one)),
+      options,
+    ),
+    () =>
+      Promise.all([
+        readPeriods(client, [...patients], ids, options),
+        hasLists ? readVersions(client, [...patients], options) : undefined,
+      ]),
+  );
   const differing = (token: 'records' | 'erasures'): string[] =>
     [...patients].filter(
       (one) => !versions || versions.get(one)?.[token] !== index.patients.get(one)?.version?.[token],

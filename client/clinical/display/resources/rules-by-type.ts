@@ -34,7 +34,7 @@ import { fastingPhrase } from '../../meaning/specimen.ts';
 import { isDoNotPerform } from '../../meaning/status.ts';
 import { NOTIFICATION } from '../../fhir/communication.ts';
 import { parseReference } from '../../identity/reference.ts';
-import { isStated } from '../../identity/stated-details.ts';
+import { appliedRequestOf, isStated } from '../../identity/stated-details.ts';
 
 /** The type that a reference names. */
 const typeOf = (reference: unknown): string =>
@@ -213,6 +213,7 @@ const specimenRule: DisplayRule = (specimen, context) => {
 
 const patientRule: DisplayRule = (patient, context) => {
   const name = currentNameOf(patient, context);
+  const requester = appliedRequestOf(patient, 'by');
   const isOther =
     context.patient !== null &&
     context.isSomebodyElse({ reference: `Patient/${String(patient['id'])}` }, patient);
@@ -229,6 +230,7 @@ const patientRule: DisplayRule = (patient, context) => {
             addressOf(patient, context),
           ]
         : []),
+      requester && keyedPhrase('changed-at-desk', { name: requester }),
     ]),
   };
 };

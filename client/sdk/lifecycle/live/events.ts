@@ -36,6 +36,8 @@ export type ClientEvent =
         | 'shares'
         | 'merges'
         | 'identities'
+        | 'details'
+        | 'referrals'
         | 'restart';
       readonly error: unknown;
     };

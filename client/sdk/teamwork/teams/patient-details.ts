@@ -1,9 +1,16 @@
 /** A patient's details in a team's roster: their source, their encoding and how they are searched. */
 import { CryptoError, decode, encodeUserData, equalBytes, expectMap, expectText } from '#crypto';
 import { readWriters } from '#consensus/ledger';
-import { currentName, medicalRecordNumber, objectsOf, textOf, type Resource } from '#client/clinical';
-import type { Connection } from '../../network/connection.ts';
-import { followState } from '../../network/ledger/follow-state.ts';
+import {
+  currentName,
+  formerNames,
+  isSameSurname,
+  medicalRecordNumber,
+  objectsOf,
+  textOf,
+  type Resource,
+} from '#client/clinical';
+import { followState, type StateReader } from '../../network/ledger/follow-state.ts';
 import { TRANSLITERATIONS } from '../../people/registration/transliterations.ts';
 import { DESK_SYSTEM, isOwner, OWNER_RECORD } from '../../records/patient/owner-resource.ts';
 import { skippingUnreadable, type OpenedRecord } from '../../records/store/open-record.ts';
@@ -12,7 +19,7 @@ import { tryParseResource } from '../../records/store/resource-record.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 
-const FIELDS = ['family', 'given', 'birthDate', 'number'] as const;
+const FIELDS = ['family', 'given', 'birthDate', 'number', 'former'] as const;
 const FIELD_LENGTH_MAX = 120;
 const DETAILS_BYTES_MAX = 2048;
 
@@ -23,6 +30,10 @@ export interface PatientDetails {
   /** `YYYY-MM-DD`, `YYYY-MM` or `YYYY`. */
   readonly birthDate: string;
   readonly number: string;
+  /** Her former surnames, the latest first, separated by commas. Absent if she has none. */
+  readonly former?: string | undefined;
+  /** In a roster: the worklist's mark that she has left after a stay. @internal */
+  readonly finishedStay?: string | undefined;
 }
 
 const clip = (value: unknown): string =>
@@ -32,12 +43,33 @@ export function detailsOf(patient: Resource): PatientDetails {
   const name = currentName(patient, { nowMs: Date.now() }) ?? {};
   const deskNumber = objectsOf(patient['identifier']).find(({ system }) => system === DESK_SYSTEM);
   const given: unknown[] = Array.isArray(name['given']) ? name['given'] : [];
+  const family = clip(name['family'] ?? name['text']);
   return {
-    family: clip(name['family'] ?? name['text']),
+    family,
     given: clip(given.flatMap((one) => textOf(one) ?? []).join(' ')),
     birthDate: clip(patient['birthDate']),
     number: clip(deskNumber?.['value'] ?? medicalRecordNumber(patient)),
+    ...formerField(
+      family,
+      formerNames(patient).map((one) => clip(one['family'])),
+    ),
   };
+}
+
+/** The details after a change of surname. */
+export function withFamily({ former = '', ...details }: PatientDetails, family: string): PatientDetails {
+  return {
+    ...details,
+    family: clip(family),
+    ...formerField(family, [details.family, ...former.split(', ')]),
+  };
+}
+
+function formerField(family: string, names: readonly string[]): Pick<PatientDetails, 'former'> {
+  const former = clip(
+    [...new Set(names)].filter((one) => one !== '' && !isSameSurname(one, family)).join(', '),
+  );
+  return former === '' ? {} : { former };
 }
 
 /** The current Patient resources among one patient's records, newest first. */
@@ -58,7 +90,7 @@ export function ownerDetails(
 }
 
 export interface DetailsSource {
-  readonly state: Connection['state'];
+  readonly state: StateReader;
   readonly records: Pick<Records, 'named' | 'search' | 'openAll'>;
   /** Whether to search the patient's whole log for details that have no known id, such as an imported Patient. */
   readonly maySearch: boolean;
@@ -104,19 +136,39 @@ async function findDetails(
 export const isSameDetails = (a: PatientDetails, b: PatientDetails): boolean =>
   FIELDS.every((field) => a[field] === b[field]);
 
-export const encodeDetails = ({ family, given, birthDate, number }: PatientDetails): Uint8Array =>
-  encodeUserData({ family, given, birthDate, number });
+export const encodeDetails = ({
+  family,
+  given,
+  birthDate,
+  number,
+  former,
+  finishedStay,
+}: PatientDetails): Uint8Array =>
+  encodeUserData({
+    family,
+    given,
+    birthDate,
+    number,
+    ...(former && { former }),
+    ...(finishedStay && { finishedStay }),
+  });
 
 /** Returns undefined for a malformed entry, because one bad entry must not hide the others. */
 export function decodeDetails(bytes: Uint8Array): PatientDetails | undefined {
   try {
-    const map = expectMap(decode(bytes, DETAILS_BYTES_MAX), FIELDS, 'details');
+    const map = expectMap(
+      { former: '', finishedStay: '', ...(decode(bytes, DETAILS_BYTES_MAX) as object) },
+      [...FIELDS, 'finishedStay'],
+      'details',
+    );
     const text = (field: keyof PatientDetails): string => expectText(map[field], FIELD_LENGTH_MAX, field);
     return {
       family: text('family'),
       given: text('given'),
       birthDate: text('birthDate'),
       number: text('number'),
+      ...(map.former !== '' && { former: text('former') }),
+      ...(map.finishedStay !== '' && { finishedStay: text('finishedStay') }),
     };
   } catch (error) {
     if (error instanceof CryptoError) return undefined;
@@ -131,9 +183,9 @@ const fold = (text: string): string =>
     .toLowerCase()
     .replaceAll(/\P{ASCII}/gu, (letter) => TRANSLITERATIONS[letter] ?? letter);
 
-/** Whether each word of `query` is part of the name, date of birth or number. Case, accents and punctuation are ignored. */
+/** Whether each word of `query` is part of a present or former name, the date of birth or number. Case, accents and punctuation are ignored. */
 export function matchesDetails(details: PatientDetails, query: string): boolean {
-  const fields = FIELDS.map((field) => fold(details[field]).replaceAll(/\s/g, ''));
+  const fields = FIELDS.map((field) => fold(details[field] ?? '').replaceAll(/\s/g, ''));
   return fold(query)
     .split(/\s+/)
     .every((word) => fields.some((field) => field.includes(word)));

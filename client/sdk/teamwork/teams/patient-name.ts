@@ -19,6 +19,8 @@ export interface PatientName {
   born: string;
   /** The patient number from the desk or from an imported record, if there is one. */
   number?: string;
+  /** Her former surnames, separated by commas, if she has any. */
+  former?: string;
 }
 
 /** Cached for the sign-in, keyed by the patient and the headers of the records that hold the identity. */
@@ -97,7 +99,7 @@ export function ownerIn(records: readonly OpenedRecord[], patient: Uint8Array): 
 export function patientNameIn(records: readonly OpenedRecord[], owner: Resource | undefined): PatientName {
   const displayContext = buildDisplayContext(records, owner);
   const { details, birthDate: born = '' } = displayContext;
-  const number = details && detailsOf(details).number;
+  const { number, former } = details ? detailsOf(details) : {};
   const { name } = buildPatientBanner(displayContext);
-  return { name, born, ...(number && { number }) };
+  return { name, born, ...(number && { number }), ...(former && { former }) };
 }

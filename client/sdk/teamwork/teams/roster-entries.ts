@@ -20,6 +20,7 @@ import { tryParseResource } from '../../records/store/resource-record.ts';
 import type { UploadInit } from '../../records/store/seal-and-upload.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { mapConcurrently } from '../../network/transport/concurrency.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import { retryOnRefusal } from '../../network/transport/retry.ts';
 import {
   currentPatients,
@@ -54,6 +55,8 @@ export type RosterGap = 'no-entry' | 'no-key' | 'unavailable';
 export interface KnownPatient {
   readonly patient: Uint8Array;
   readonly details: PatientDetails;
+  /** Set if the details come from a desk's request, and are ahead of the chart. */
+  readonly isRequested?: true;
 }
 
 export const hasRoster = (get: Get, height: number): boolean => rulesAt(get, height + 1) >= RULES.teamJobs;
@@ -166,9 +169,16 @@ export class RosterEntries {
     const listed = await followState(
       state,
       (get, { timeMs, height }) => {
-        const all = known.flatMap((one) =>
-          teamsOf(get, one.patient, timeMs).map((team) => ({ ...one, team })),
-        );
+        // Release 0.10.0 takes an entry with a former surname for a missing one.
+        const hasFormer = rulesAt(get, height + 1) >= RULES.deskDetails;
+        const all = known.flatMap((one) => {
+          const details = {
+            ...one.details,
+            finishedStay: undefined,
+            ...(!hasFormer && { former: undefined }),
+          };
+          return teamsOf(get, one.patient, timeMs).map((team) => ({ ...one, details, team }));
+        });
         return hasRoster(get, height) ? all : [];
       },
       options,
@@ -181,14 +191,51 @@ export class RosterEntries {
     return isDone;
   }
 
+  /** See `Roster.noteFinishedStay`. */
+  async noteFinishedStay(
+    team: Uint8Array,
+    patient: Uint8Array,
+    mark: string,
+    options: CallOptions,
+  ): Promise<void> {
+    const fresh = options.signal ? { signal: options.signal } : {};
+    const noting = this.#updates.run(async () => {
+      const rules = await followState(
+        this.#connection.state,
+        (get, { height }) => rulesAt(get, height + 1),
+        fresh,
+      );
+      const [entry] = rules >= RULES.deskDetails ? await this.read(team, [patient], fresh) : [];
+      if (typeof entry === 'object' && entry.finishedStay !== mark)
+        await this.write(team, { patient, details: { ...entry, finishedStay: mark } }, fresh);
+    });
+    await waitBriefly(noting.catch(() => undefined));
+  }
+
   async #updateTeam(team: Uint8Array, known: readonly KnownPatient[], options: CallOptions): Promise<void> {
     const patients = known.map(({ patient }) => patient);
     const entries = await this.read(team, patients, options);
     for (const [i, one] of known.entries()) {
       const entry = entries[i];
-      if (typeof entry !== 'object' || !isSameDetails(entry, one.details))
-        await this.write(team, one, options);
+      const details =
+        typeof entry === 'object' ? await this.#replacing(team, entry, one, options) : one.details;
+      if (typeof entry !== 'object' || !isSameDetails(entry, details))
+        await this.write(team, { ...one, details }, options);
     }
+  }
+
+  /** Keeps an entry's surname while a desk's change of it waits for the chart. */
+  async #replacing(
+    team: Uint8Array,
+    entry: PatientDetails,
+    { patient, details, isRequested }: KnownPatient,
+    options: CallOptions,
+  ): Promise<PatientDetails> {
+    if (isRequested || (entry.family === details.family && entry.former === details.former)) return details;
+    const { readNotes } = await import('../details/notes.ts').catch(throwUnreachable);
+    const { named, waiting } = await readNotes(this.#connection, patient, options);
+    const isAhead = named && waiting.includes(named) && named.teams.some(({ id }) => id === toHex(team));
+    return isAhead ? { ...details, family: entry.family, former: entry.former } : details;
   }
 
   /**
@@ -242,8 +289,12 @@ export class RosterEntries {
       if (!isDone) for (const { patient } of known) this.#compared.delete(toHex(patient));
     });
     if (detach) return detach(updating);
-    const waited = Promise.withResolvers<void>();
-    const timer = setTimeout(waited.resolve, UPDATE_WAIT_MS);
-    await Promise.race([updating, waited.promise]).finally(() => clearTimeout(timer));
+    await waitBriefly(updating);
   }
+}
+
+async function waitBriefly(update: Promise<void>): Promise<void> {
+  const waited = Promise.withResolvers<void>();
+  const timer = setTimeout(waited.resolve, UPDATE_WAIT_MS);
+  await Promise.race([update, waited.promise]).finally(() => clearTimeout(timer));
 }

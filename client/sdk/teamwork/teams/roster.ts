@@ -45,7 +45,7 @@ export class Roster {
   }
 
   /**
-   * Lists a team's patients, as a member or receptionist. `query` finds them by parts of a name, date of
+   * Lists a team's patients, as a member or receptionist. `query` finds them by parts of a present or former name, date of
    * birth or number. The search runs on this device, unlocks no patient's keys and writes no audit line.
    * Patients without a readable entry are in `missing`, whatever the query.
    *
@@ -112,6 +112,16 @@ export class Roster {
     const patients = missing.map(({ patient }) => patient);
     const filled = (await this.#entries.read(team, patients, quiet)).filter((one) => typeof one === 'object');
     return { filled: filled.length, remaining: missing.length - filled.length };
+  }
+
+  /** Tells the team's other worklists that a patient has left after a stay. A failure only costs them a check. @internal */
+  async noteFinishedStay(
+    team: Uint8Array,
+    patient: Uint8Array,
+    mark: string,
+    options: CallOptions,
+  ): Promise<void> {
+    await this.#entries.noteFinishedStay(team, patient, mark, options);
   }
 
   async #requireAccess(team: Uint8Array, options: CallOptions): Promise<{ isMember: boolean }> {

@@ -37,9 +37,9 @@ export function rememberName(patient: CarePatient | undefined, person: PatientNa
 }
 
 function rosterPerson(details: PatientDetails): PatientName {
-  const { family, given, birthDate: born, number } = details;
+  const { family, given, birthDate: born, number, former } = details;
   const name = family && given ? listedName(details) : family.toUpperCase() || given;
-  return { name, born, ...(number !== '' && { number }) };
+  return { name, born, ...(number !== '' && { number }), ...(former && { former }) };
 }
 
 const { compare } = new Intl.Collator();

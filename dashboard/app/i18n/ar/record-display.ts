@@ -66,6 +66,7 @@ export const recordDisplayAr: DisplayMessages = {
   family: 'العائلة',
   patient: 'المريض',
   'another-person': 'شخص آخر',
+  'changed-at-desk': 'آخر تغيير في مكتب الاستقبال أجراه {name}',
   'somebody-else': 'شخص آخر',
   'recorded-for': 'مسجل باسم {name}؛ تحقق من أنه المريض نفسه',
   'subject-unsure': 'قد يخص شخصا آخر',

@@ -9,6 +9,7 @@ interface Identity {
   name: string;
   born: string;
   number?: string | null | undefined;
+  former?: string | undefined;
 }
 
 const DATE_WORDS_MAX = 3;
@@ -34,7 +35,11 @@ export function findPatients<Row>(
       return splits.some(
         ({ date, words }) =>
           isBornOn(person, date, words) &&
-          words.every((word) => hasWord(person, word) || (isLoose && isSimilarName(person.name, word))),
+          words.every(
+            (word) =>
+              hasWord(person, word) ||
+              (isLoose && isSimilarName(`${person.name} ${person.former ?? ''}`, word)),
+          ),
       );
     });
   const exact = matching(false);
@@ -71,9 +76,9 @@ const birthDates = (text: string): string[] =>
 
 const unspaced = (text: string): string => text.replaceAll(/\s/g, '');
 
-function hasWord({ name, born, number }: Identity, word: string): boolean {
+function hasWord({ name, born, number, former = '' }: Identity, word: string): boolean {
   const displayed = /^\d+-\p{L}/u.test(word) ? formatPhrase({ date: born }) : '';
-  return matchesName(`${name} ${born} ${displayed} ${unspaced(number ?? '')}`, word);
+  return matchesName(`${name} ${former} ${born} ${displayed} ${unspaced(number ?? '')}`, word);
 }
 
 /** A name without the differences that cannot be heard, such as doubled letters. */

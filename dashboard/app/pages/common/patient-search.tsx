@@ -62,9 +62,9 @@ export function PatientSearch({
     const next = await findPatient.run({ ...values, isEmergency });
     if (!isUnchanged()) return;
     setAnswer(next);
-    // Select a single match automatically, to save a click. A name and a year are too little for that.
+    // Select a single match automatically, to save a click. A name and a year are too little for that, and so is a changed name.
     const [only, ...others] = isYearOnly(values) ? [] : (next?.found ?? []);
-    if (only !== undefined && others.length === 0 && next?.unchecked.length === 0)
+    if (only !== undefined && !only.isAlias && others.length === 0 && next?.unchecked.length === 0)
       newest.current?.({ id: only.id, name });
   };
   return (
@@ -128,11 +128,12 @@ function Answer(props: {
         />
       ) : (
         <ul class="picks" aria-label={t('doctor.find.found')}>
-          {answer.found.map(({ id, home }) => (
+          {answer.found.map(({ id, home, isAlias }) => (
             <li key={id}>
               <Button kind="secondary" onClick={() => onFound({ id, name })}>
                 <Literal>{name}</Literal> <span class="soft">{t('doctor.find.at', { home })}</span>
               </Button>
+              {isAlias ? <p class="small">{t('doctor.find.alias')}</p> : null}
             </li>
           ))}
         </ul>

@@ -17,6 +17,7 @@ const BUTTON_KINDS = {
   'emergency-on': 'primary',
   'emergency-off': 'danger',
   give: 'primary',
+  'confirm-surname': 'primary',
   'consent-claim': 'primary',
   'consent-guardian': 'primary',
   endorse: 'primary',

@@ -12,6 +12,7 @@ import {
   TextField,
   type FieldError,
 } from '../../design/index.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { guestHome } from '../../state/guest.ts';
@@ -87,10 +88,11 @@ export function EnrolForm({
     const found = accepted ?? (await check.run(profile));
     // Stop if the user edited the form during the check, so that the edit is not lost.
     if (found === undefined || !isUnchanged()) return;
-    const { matches, unchecked, failure, identifiers, isYearOnly } = found;
+    const { matches, unchecked, failure, identifiers, isYearOnly, numberHolders = [] } = found;
     // Checking again cannot settle a year alone, so that warning is shown once.
     const isDoubted = failure !== null || (isYearOnly && !warning?.isYearOnly);
-    if (!accepted && (matches.length + unchecked.length > 0 || isDoubted)) setWarning(found);
+    if (!accepted && (matches.length + unchecked.length + numberHolders.length > 0 || isDoubted))
+      setWarning(found);
     else
       proceed.current?.({
         // Unchanged answers resume the failed attempt, which may have reached the ledger.
@@ -116,7 +118,13 @@ export function EnrolForm({
         }}
       />
       <p class="soft small">{t('doctor.find.year.try')}</p>
-      <FurtherDetails profile={profile} change={change} />
+      <FurtherDetails
+        profile={profile}
+        change={(part) => {
+          change(part);
+          if (part.number !== undefined) setWarning(undefined);
+        }}
+      />
       <PurposeField isStay={stay} onChange={setStay} />
       <SelectField
         name="team"
@@ -205,13 +213,16 @@ function PurposeField({
 }
 
 function DuplicateWarning({ found, onAccept }: { found: DuplicateFindings; onAccept: () => void }) {
-  const { matches, unchecked, failure, limit } = found;
+  const { matches, unchecked, failure, limit, numberHolders = [] } = found;
   const home = guestHome();
-  const isMatch = matches.length > 0;
+  const isMatch = matches.length + numberHolders.length > 0;
   return (
     <FocusOnMount>
       <Notice tone={isMatch ? 'halt' : 'wait'} title={t(isMatch ? 'desk.match' : 'desk.unchecked')}>
-        {isMatch ? <p>{t('desk.match.text', { names: listText(matches) })}</p> : null}
+        {numberHolders.map(({ name, born }, i) => (
+          <p key={i}>{t('desk.match.number', { name, born: formatPhrase({ date: born }) })}</p>
+        ))}
+        {matches.length > 0 ? <p>{t('desk.match.text', { names: listText(matches) })}</p> : null}
         {unchecked.length > 0 ? <p>{t('doctor.find.unchecked', { names: listText(unchecked) })}</p> : null}
         {found.isYearOnly ? <p>{t('desk.unchecked.year')}</p> : null}
         {limit === null ? null : <LimitText limit={limit} />}

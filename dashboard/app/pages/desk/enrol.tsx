@@ -95,9 +95,7 @@ export function HandOver({
     );
   const name = nameOf(enrolment);
   const { team, stay = false } = enrolment;
-  // For a single stay, include the institution: the ward's name alone would not tell the patient whom to
-  // contact later.
-  const contact = stay ? teamText({ home: '', ...team }) : team.name;
+  const contact = teamText({ home: '', ...team });
   return (
     <div class="stack">
       <Notice
@@ -126,6 +124,8 @@ export function HandOver({
 
 export function KeptEnrolments({ onOpen }: { onOpen: (enrolment: Enrolment) => void }) {
   const kept = useCall('desk.listKeptEnrolments', undefined);
+  // The list drops cancelled cards, which the notice of unsaved work must then drop too.
+  useEffect(() => void tabDrafts.refresh(), [kept.kind]);
   if (kept.kind !== 'ready' || kept.value.length === 0) return null;
   return (
     <Panel title={t('desk.kept')}>

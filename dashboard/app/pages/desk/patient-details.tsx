@@ -7,6 +7,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
 import { TeamReason } from '../doctor/care-reasons.tsx';
 import { valueOf } from '../doctor/use-patients.ts';
+import { ClosureNotice } from '../team/closure-notice.tsx';
 import { DischargeButton } from '../team/discharge-button.tsx';
 import { Registration } from './registration.tsx';
 
@@ -30,11 +31,12 @@ export function PatientDetails({ patient }: { patient: string }) {
   const teams = valueOf(useCall('team.listOwnTeams', undefined)) ?? [];
   return (
     <CallResult state={state}>
-      {({ person, teams: periods }) => {
+      {({ person, teams: periods, closure }) => {
         const name = patientNameText(person, patient);
         const facts = [
           { label: t('doctor.find.birthDate'), text: person.born && formatPhrase({ date: person.born }) },
           { label: t('doctor.column.number'), text: person.number },
+          { label: t('desk.details.former'), text: person.former },
         ];
         return (
           <>
@@ -46,32 +48,39 @@ export function PatientDetails({ patient }: { patient: string }) {
                 text ? { label, value: <Literal>{text}</Literal> } : [],
               )}
             />
-            <p class="soft">{t('desk.details.change')}</p>
-            <Panel title={t('team.care.title')}>
-              <div class="stack">
-                {periods.length === 0 ? (
-                  <p>
-                    {t('team.no-access')}. <Link to="/doctor/admit">{t('team.admit.title')}</Link>
-                  </p>
-                ) : null}
-                {periods.map((care) => (
-                  <div class="actions" key={care.team}>
-                    <span>
-                      <TeamReason care={care} teams={teams} />
-                    </span>
-                    {care.untilMs === null ? null : (
-                      <DischargeButton
-                        action="discharge-patient"
-                        name={name}
-                        team={care.team}
-                        patient={patient}
-                      />
-                    )}
-                  </div>
-                ))}
-              </div>
-            </Panel>
-            <Registration patient={patient} name={name} />
+            <ClosureNotice care={{ closure }} />
+            {closure === null || periods.length > 0 ? (
+              <Panel title={t('team.care.title')}>
+                <div class="stack">
+                  {periods.length === 0 ? (
+                    <p>
+                      {t('team.no-access')}. <Link to="/doctor/admit">{t('team.admit.title')}</Link>
+                    </p>
+                  ) : null}
+                  {periods.map((care) => (
+                    <div class="actions" key={care.team}>
+                      <span>
+                        <TeamReason care={care} teams={teams} />
+                      </span>
+                      {care.untilMs === null ? null : (
+                        <DischargeButton
+                          action="discharge-patient"
+                          name={name}
+                          team={care.team}
+                          patient={patient}
+                        />
+                      )}
+                    </div>
+                  ))}
+                </div>
+              </Panel>
+            ) : null}
+            <Registration
+              patient={patient}
+              name={name}
+              family={person.name.split(', ').slice(0, -1).join(', ')}
+              onChange={state.reload}
+            />
           </>
         );
       }}

@@ -1,8 +1,13 @@
 import './printable-card.css';
-import { Button, Literal, QrCode } from '../../design/index.ts';
+import { useState } from 'preact/hooks';
+import { Button, Literal, QrCode, TextField } from '../../design/index.ts';
 import { dateText } from '../../i18n/format.ts';
-import { t } from '../../i18n/translate.ts';
+import { listText } from '../../i18n/locale.ts';
+import { bidiIsolate, t } from '../../i18n/translate.ts';
 import { homeOrigin } from '../../state/guest.ts';
+import { lastPerson } from '../../state/session.ts';
+
+const PHONE_KEY = 'phr-card-phone';
 
 /** A patient's card with its instructions. While it is shown, printing leaves out the rest of the page. */
 export function PrintableCard(props: {
@@ -18,9 +23,30 @@ export function PrintableCard(props: {
   /** The check letters of a card that an administrator has yet to approve. */
   letters?: string;
 }) {
-  const { card, name, home, isUnclaimed, isForStay, letters } = props;
+  const { card, name, isUnclaimed, isForStay, letters } = props;
+  // A patient may be at a shared computer, so only a desk's number is remembered.
+  const key = lastPerson.value?.role === 'patient' ? undefined : `${PHONE_KEY} ${props.home}`;
+  const [phone, setPhone] = useState((key && localStorage.getItem(key)) ?? '');
+  const unbroken = phone.trim().replaceAll(' ', '\u00A0');
+  const home = listText([props.home, unbroken && bidiIsolate(unbroken)].filter(Boolean));
   return (
     <>
+      <div class="no-print">
+        <TextField
+          name="card-phone"
+          type="tel"
+          width="medium"
+          label={t('card.phone')}
+          hint={t('card.phone.hint')}
+          isOptional
+          lengthMax={30}
+          value={phone}
+          onInput={(text) => {
+            setPhone(text);
+            if (key) localStorage.setItem(key, text);
+          }}
+        />
+      </div>
       <div class="card-sheet">
         <div class="card-faces">
           <div class="card-face is-front">
@@ -30,7 +56,7 @@ export function PrintableCard(props: {
                 <Literal>{name}</Literal>
               </p>
               <p>
-                <Literal>{home}</Literal>
+                <Literal>{props.home}</Literal>
               </p>
               <p>{t('card.printed', { date: dateText(Date.now()) })}</p>
               {letters === undefined ? null : <p>{t('card.letters', { letters })}</p>}

@@ -9,6 +9,7 @@ import { useCommit } from '../../state/use-confirmation.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { teamText } from '../team/team-fields.tsx';
+import { ChangeDetails } from './change-details.tsx';
 import { ChartName } from './chart-name.tsx';
 import { CloseRecord, type RegistrationProps } from './close-record.tsx';
 import { DeskAction } from './desk-action.tsx';
@@ -27,11 +28,14 @@ interface IssuedCardProps {
 export function Registration({
   patient,
   name,
+  family,
   canClose,
   onChange,
 }: {
   patient: string;
   name: string;
+  /** Her surname in the roster, for a receptionist, who cannot open the notes about it. */
+  family?: string | undefined;
   canClose?: boolean;
   onChange?: () => void;
 }) {
@@ -59,6 +63,9 @@ export function Registration({
       {(view) => (
         <div class="stack" key={view.patient}>
           <CommitNotice height={height} />
+          {view.canChangeDetails ? (
+            <ChangeDetails view={view} name={name} family={family} onDone={onDone} />
+          ) : null}
           <Card view={view} name={name} onDone={onDone} issued={issued} onIssued={onIssued} />
           <Stay
             view={view}

@@ -227,7 +227,7 @@ function EmergencyItem({ row, isMine, isShown, onOpened, onEnded }: EmergencyIte
 /** Shows the summary and any other entries that the patient has made available for emergencies. */
 function Opened(props: { opened: EmergencyOpened; patient: string; isHidden: boolean }) {
   const { opened, patient, isHidden } = props;
-  const { summary, gap, records, livePatient } = opened;
+  const { summary, warning, gap, records, livePatient } = opened;
   useWatchedChart({ patient });
   // Each opening involves the institutions and leaves a receipt, so only the doctor repeats it.
   const [outdated, setOutdated] = useState<EmergencyOpened>();
@@ -243,6 +243,16 @@ function Opened(props: { opened: EmergencyOpened; patient: string; isHidden: boo
       <div role="status">
         {outdated === opened ? <Notice tone="wait" text={t('doctor.emergency.changed')} /> : null}
       </div>
+      {warning ? (
+        <Notice
+          tone={warning.kind === 'person' ? 'halt' : 'wait'}
+          title={t(`doctor.emergency.${warning.kind}`)}
+          text={t('doctor.emergency.searched', {
+            name: warning.searched.name,
+            born: formatPhrase({ date: warning.searched.born }),
+          })}
+        />
+      ) : null}
       {gap === null ? null : (
         <Notice tone={gap === 'behind' ? 'halt' : 'wait'} {...titleAndText(`doctor.emergency.${gap}`)} />
       )}

@@ -4,6 +4,7 @@
  */
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
 import type { RunningEmergency } from '../../worker/doctor/emergency.ts';
 import type { PatientRow } from '../../worker/doctor/patients.ts';
 import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
@@ -67,8 +68,14 @@ export function isInFilter(row: ListedPatient, filter: PatientFilter): boolean {
 }
 
 /** The patient's date of birth and number, where known. */
-export const identityText = ({ born, number }: PatientRow['person']): string =>
-  listText([born && formatPhrase({ date: born }), number].flatMap((one) => one || []));
+export const identityText = ({ born, number, former }: PatientRow['person']): string =>
+  listText(
+    [
+      born && formatPhrase({ date: born }),
+      number,
+      former && t('doctor.patients.formerly', { names: former }),
+    ].flatMap((one) => one || []),
+  );
 
 /** The path of the fullest view of the record that the user can open; undefined if there is none. */
 export function recordPath(row: ListedPatient): string | undefined {

@@ -9,11 +9,17 @@ import { DraftForm } from '../common/draft-form.tsx';
 import { parseTypedPhone } from '../common/typed-phone.ts';
 import { parseErrors } from '../common/typed-text.ts';
 import type { ChartFormProps } from './chart-forms.ts';
+import { FormerNames } from './former-names.tsx';
 import { SavedNotice } from './saved-notice.tsx';
 
 export function DetailsForm(props: ChartFormProps) {
   const state = useCall('entry.readDetails', props.chart.chartRef);
-  return <CallResult state={state}>{(stored) => <Fields {...props} stored={stored} />}</CallResult>;
+  return (
+    <>
+      <CallResult state={state}>{(stored) => <Fields {...props} stored={stored} />}</CallResult>
+      <FormerNames patient={props.chart.chartRef.patient} />
+    </>
+  );
 }
 
 function Fields({

@@ -143,15 +143,3 @@ function CareEnd({ untilMs, isEnding }: { untilMs: number | null; isEnding: bool
     </span>
   );
 }
-
-export function ClosureNotice({ care: { closure } }: { care: Care }) {
-  if (closure === null) return null;
-  return (
-    <Notice tone="halt" title={t(`team.closed.${closure.reason}`)}>
-      {closure.reason === 'duplicate' ? <p>{t('desk.copy.reminder')}</p> : null}
-      {closure.survivor === null ? null : (
-        <Link to={`/doctor/patients/${closure.survivor}`}>{t('team.closed.survivor')}</Link>
-      )}
-    </Notice>
-  );
-}

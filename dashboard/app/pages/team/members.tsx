@@ -1,5 +1,14 @@
 import { useState } from 'preact/hooks';
-import { Notice, PageLayout, SelectField, Table, Tag, type DataTableColumn } from '../../design/index.ts';
+import {
+  Button,
+  Dialog,
+  Notice,
+  PageLayout,
+  SelectField,
+  Table,
+  Tag,
+  type DataTableColumn,
+} from '../../design/index.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -53,7 +62,7 @@ interface MembersProps {
 }
 
 function MemberTable({ team, view, onDone }: MembersProps) {
-  const { members, canManage, canRemove, hasJobs, renewal } = view;
+  const { members, canManage, canRemove, hasJobs, hasNoSpare, renewal } = view;
   const canChange = canManage && renewal === null;
   const actions: DataTableColumn<MembersView['members'][number]> = {
     label: t('team.actions'),
@@ -62,13 +71,17 @@ function MemberTable({ team, view, onDone }: MembersProps) {
         {canChange && hasJobs && member.role === 'staff' ? (
           <JobButton team={team} person={member} onDone={onDone} />
         ) : null}
-        <ConfirmButton
-          action="remove"
-          subject={member}
-          call="team.removeMember"
-          input={{ team, person: member.id }}
-          onDone={onDone}
-        />
+        {member.job !== 'receptionist' && hasNoSpare ? (
+          <KeptMember name={member.name} />
+        ) : (
+          <ConfirmButton
+            action="remove"
+            subject={member}
+            call="team.removeMember"
+            input={{ team, person: member.id }}
+            onDone={onDone}
+          />
+        )}
         {member.isLead || member.job === 'receptionist' || !canChange ? null : (
           <ConfirmButton
             action="promote"
@@ -106,6 +119,25 @@ function MemberTable({ team, view, onDone }: MembersProps) {
         ...(canRemove ? [actions] : []),
       ]}
     />
+  );
+}
+
+/** Explains why one of the last two key holders cannot be removed. */
+function KeptMember({ name }: { name: string }) {
+  const [isOpen, setOpen] = useState(false);
+  const title = `${t('team.remove')}: ${name}`;
+  return (
+    <>
+      <Button kind="secondary" label={title} onClick={() => setOpen(true)}>
+        {t('team.remove')}
+      </Button>
+      {isOpen ? (
+        <Dialog isOpen title={title} closeLabel={t('design.cancel')} onClose={() => setOpen(false)}>
+          <p>{t('team.remove.last', { name })}</p>
+          <p>{t('team.remove.last.now')}</p>
+        </Dialog>
+      ) : null}
+    </>
   );
 }
 

@@ -22,10 +22,8 @@ import {
   followState,
   listedName,
   mapConcurrently,
-  readableProfile,
   type CallOptions,
   type PhrClient,
-  type Profile,
 } from '#client/sdk';
 import type { PersonEvent } from '#node/api';
 import {
@@ -39,6 +37,7 @@ import { recoveryKeyFingerprint } from '../account/recovery-fingerprint.ts';
 import { callerOf, departure, transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimesAt } from '../block-times.ts';
 import { requireOtherCarer, type DoctorDeparture } from '../team/ending-care.ts';
+import { currentListedName } from './current-name.ts';
 import {
   applicantRow,
   appliedAtMs,
@@ -129,8 +128,7 @@ export async function ownInstitution(
 }
 
 /** Formats the name in the same way for everybody in a list. */
-const listed = <T extends PersonRow>(row: T, profile: Profile | null): T =>
-  profile === null ? row : { ...row, name: listedName(profile) };
+const listed = <T extends PersonRow>(row: T, name: string | undefined): T => (name ? { ...row, name } : row);
 
 /** The pending applications at the user's institution, oldest first. */
 export async function listApplications(
@@ -143,7 +141,7 @@ export async function listApplications(
   const people = await mapConcurrently(waiting, async (person) => {
     const timeMs = await appliedAtMs(client, person, options);
     const row = await applicantRow(client, { ...person, timeMs }, options);
-    return listed(row, row.profile);
+    return listed(row, row.profile ? listedName(row.profile) : undefined);
   });
   return {
     institution: home.name,
@@ -163,8 +161,14 @@ export async function listPeople(
   const home = await ownInstitution(client, options);
   const roles = role === '' ? PERSON_ROLES : [role];
   const { people: ours, older } = await peopleAt(client, [home.id], roles, { ...options, limit });
-  const rows = await mapConcurrently(ours, async (one) =>
-    listed(await personRow(client, one, options), await readableProfile(client, one, options)),
+  const rows = await Promise.all(
+    ours.map(async (one) => {
+      const [row, name] = await Promise.all([
+        personRow(client, one, options),
+        currentListedName(client, one, options),
+      ]);
+      return listed(row, name);
+    }),
   );
   return { institution: home.name, people: rows, older };
 }
@@ -189,11 +193,11 @@ export async function searchPeople(
   const match = async (person: Person): Promise<PersonRow | undefined> => {
     const isListed = equalBytes(person.home, home) && roles.some((one) => one === person.role);
     if (!isListed || (state !== '' && person.status !== state)) return undefined;
-    const profile = await readableProfile(client, person, options);
+    const name = await currentListedName(client, person, options);
     const isNumber = toHex(person.id).startsWith(text.toLowerCase());
-    if (!isNumber && !(profile && matchesName(listedName(profile), text))) return undefined;
+    if (!isNumber && !(name && matchesName(name, text))) return undefined;
     const timeMs = await appliedAtMs(client, person, options);
-    return listed(await personRow(client, { ...person, timeMs }, options), profile);
+    return listed(await personRow(client, { ...person, timeMs }, options), name);
   };
   const matchesAmong = async (ids: readonly Uint8Array[]): Promise<PersonRow[]> =>
     (await Promise.all((await readPeople(caller, ids)).map(match))).filter((row) => row !== undefined);

@@ -55,8 +55,13 @@ export async function listNamedDrafts(context: WorkerContext): Promise<NamedDraf
     if (known === undefined) continue;
     named.push({ ...draft, ...known, name: seen.get(known.patient)?.name || known.name });
   }
-  if (drafts.some(({ slot }) => isSlotOf(keys, CARDS_FORM, slot)))
+  if (drafts.some(({ slot }) => isSlotOf(keys, CARDS_FORM, slot))) {
+    await import('../desk/kept-enrolments.ts').then(
+      ({ listKeptEnrolments }) => listKeptEnrolments(context),
+      () => undefined,
+    );
     named.push(...(await updateKeptCards(keys, (kept) => kept.map(startLastDay))).cards.map(nameCard));
+  }
   return named.toSorted((a, b) => a.savedAtMs - b.savedAtMs);
 }
 

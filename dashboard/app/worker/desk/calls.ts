@@ -2,9 +2,11 @@ import { toHex } from '#crypto';
 import { parseHexId } from '../directory.ts';
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import { admitArrival, listArrivals } from './arrivals.ts';
+import { listKeptEnrolments } from './kept-enrolments.ts';
 import { deskFeatures, listAwaitedConsents } from './consents.ts';
 import { listHomeNotices, markHomeNoticesSeen } from './home-notices.ts';
-import { enrol, findDuplicates, forgetEnrolment, listHomeTeams, listKeptEnrolments } from './enrolment.ts';
+import { enrol, findDuplicates, forgetEnrolment, listHomeTeams } from './enrolment.ts';
+import { changeDetails, confirmSurname, getDetailsStatus } from './details.ts';
 import { getPatientDetails } from './patient-details.ts';
 import {
   compareRecords,
@@ -39,6 +41,9 @@ export const deskCalls = {
   'desk.getCardHolder': async ({ signedIn, signal }: WorkerContext, { card }: { card: string }) =>
     toHex(await signedIn().client.cards.patientOf(card, { signal })),
   'desk.getPatientDetails': getPatientDetails,
+  'desk.getDetailsStatus': getDetailsStatus,
+  'desk.changeDetails': changeDetails,
+  'desk.confirmSurname': confirmSurname,
   'desk.getRegistration': getRegistration,
   'desk.issueCard': issueCard,
   'desk.blockCard': transaction(({ client, options }, { patient }: PatientInput) =>

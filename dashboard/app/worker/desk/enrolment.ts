@@ -3,7 +3,7 @@
  * handed over.
  */
 import { deriveCardKeys, encodeCard, toHex } from '#crypto';
-import { ClientError, hasReason, type IdentityLimit, type Profile } from '#client/sdk';
+import { ClientError, hasReason, listedName, type IdentityLimit, type Profile } from '#client/sdk';
 import { keysOf } from '../browser-store/drafts.ts';
 import { updateKeptCards } from '../browser-store/kept-cards.ts';
 import { institutionNames, ownPerson, parseHexId } from '../directory.ts';
@@ -11,6 +11,7 @@ import { isHiddenByNamesake, limitOfFailure } from '../identity-limit.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { canTakePatients } from '../team/teams.ts';
 import { describeTeams, teamIdsAt } from '../team/team-choices.ts';
+import { listRosterEntries } from './rosters.ts';
 
 /** Everything needed to finish an enrolment and print its card again. Ids and the root are hex. */
 export interface Enrolment {
@@ -38,6 +39,8 @@ export interface DuplicateFindings {
   /** Institutions that have a patient with this name and date of birth. */
   matches: string[];
   unchecked: string[];
+  /** The patients of the caller's teams who have this patient number. Absent if there are none. */
+  numberHolders?: { name: string; born: string }[];
   /** Whether patients with a full date of birth were left out, because only a year was given. */
   isYearOnly?: true;
   /** Why no institution could be checked. */
@@ -50,6 +53,29 @@ export interface DuplicateFindings {
 }
 
 export async function findDuplicates(
+  context: WorkerContext,
+  profile: Enrolment['profile'],
+): Promise<DuplicateFindings> {
+  // The rosters come first, so that their failure spends no identity check.
+  const numberHolders = await findNumberHolders(context, profile.number);
+  return { ...(await checkIdentity(context, profile)), ...(numberHolders.length > 0 && { numberHolders }) };
+}
+
+/** Case, spaces and punctuation are ignored, so "p 4411" is "P-4411". */
+const plainNumber = (number: string): string => number.replaceAll(/[^\p{L}\p{N}]/gu, '').toUpperCase();
+
+async function findNumberHolders(context: WorkerContext, number: string) {
+  const { client, options } = callerOf(context);
+  const wanted = plainNumber(number);
+  if (wanted === '') return [];
+  const entries = (await listRosterEntries(client, options)).filter(
+    (one) => plainNumber(one.number) === wanted,
+  );
+  const holders = new Map(entries.map((one) => [toHex(one.patient), one]));
+  return [...holders.values()].map((one) => ({ name: listedName(one), born: one.birthDate }));
+}
+
+async function checkIdentity(
   context: WorkerContext,
   profile: Enrolment['profile'],
 ): Promise<DuplicateFindings> {
@@ -121,9 +147,6 @@ export async function enrol(
     alertEmails === undefined || (await client.alerts.notices(patient, options)).isChosen;
   return { card, isKept, isNamed, isAnswerRecorded };
 }
-
-export const listKeptEnrolments = async (context: WorkerContext): Promise<Enrolment[]> =>
-  (await updateKeptCards(keysOf(context), (kept) => kept)).cards;
 
 export async function forgetEnrolment(
   context: WorkerContext,

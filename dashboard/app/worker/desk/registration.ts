@@ -14,11 +14,12 @@ import {
   rulesAt,
   runningPeriods,
   standing,
+  worksFor,
   type Get,
   type Moment,
   type Team,
 } from '#consensus/ledger';
-import { objectsOf } from '#client/clinical';
+import { formerNames, objectsOf, withFormerSurnames } from '#client/clinical';
 import { ClientError, errorFor, followState, isOwner, type CallOptions, type PhrClient } from '#client/sdk';
 import { institutionDisplayName, ownPerson, parseHexId } from '../directory.ts';
 import { requireInCharge } from '../record/chart-access.ts';
@@ -33,13 +34,16 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
   const { client, options } = callerOf(context);
   const patient = parseHexId(input.patient);
   const me = await ownPerson(client, options);
-  const { person, care, periods, hasKeys, mine, rules, homeTeam, duplicates, needsApproval } =
+  const { person, care, periods, isAtOurDesk, hasKeys, mine, rules, homeTeam, duplicates, needsApproval } =
     await followState(
       client,
       (get, block) => ({
         person: readPerson(get, patient),
         care: readCare(get, patient),
         periods: runningPeriods(readCare(get, patient), block.timeMs),
+        isAtOurDesk: runningPeriods(readCare(get, patient), block.timeMs).some(
+          ({ team, scope }) => scope === 'full' && worksFor(get, team, me.id),
+        ),
         hasKeys: standing(get, patient, patient, block).hasKeys,
         rules: rulesAt(get, block.height + 1),
         homeTeam: readHomeTeam(get, patient, block),
@@ -94,6 +98,12 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
     wakingNeedsRules: missingRules(rules, WAKING_RULES[care.closure?.reason ?? 'open']),
     handover,
     departedTeam,
+    canChangeDetails:
+      isOpen &&
+      rules >= RULES.deskDetails &&
+      (isAtOurDesk ||
+        mine.acts.has('read') ||
+        (me.role === 'administrator' && equalBytes(me.home, person.home))),
     canOpen: mine.acts.has('read'),
     hasEmergencyAccess: care.emergency !== null,
     closure: care.closure?.reason ?? null,
@@ -248,11 +258,11 @@ export const setChartName = transaction(
     const { text: _narrative, ...kept }: Record<string, unknown> = stored ?? {};
     const names = objectsOf(kept['name']);
     const { prefix, suffix } = names.find(({ use }) => use === 'official') ?? {};
-    const otherNames = names.filter(({ use }) => use !== 'official');
-    const name = [
+    const otherNames = names.filter((one) => one['use'] !== 'official' && !formerNames(kept).includes(one));
+    const name = withFormerSurnames(kept, [
       { use: 'official', family: family.trim(), given: [given.trim()], prefix, suffix },
       ...otherNames,
-    ];
+    ]);
     return await client.createResource(
       { resourceType: 'Patient', id, ...kept, name, birthDate },
       { ...options, patient, ...(amends && { amends }) },

@@ -18,6 +18,7 @@ import { resourceSourceText } from '../record/safe-content.ts';
 import { encodeEmergencyReason } from '../emergency-reason.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { readEmergencySetting } from '../emergency-setting.ts';
+import { identityWarning, summaryPatient, type IdentityWarning } from './identity-warning.ts';
 import { namesInShares, namesOfPatients, searchedPatient } from './known-patients.ts';
 import { ownReceiptView } from './receipts.ts';
 import { proxyFaults, type OpeningReceipts } from './shared-with-me.ts';
@@ -142,6 +143,8 @@ export async function requestEmergency(
 /** The patient's emergency records: the summary, if there is one, and any others. */
 export interface EmergencyOpened extends OpeningReceipts {
   summary: SummaryView | null;
+  /** Set if the summary contradicts the name and date of birth that were searched for. */
+  warning: IdentityWarning | null;
   /**
    * What the summary may be missing: entries of any kind (`behind`), only entries outside the summary scope
    * (`live`), or only device readings (`devices`). Null if it is complete.
@@ -165,9 +168,10 @@ export async function openEmergencyAsDoctor(
 ): Promise<EmergencyOpened> {
   const { client, options } = callerOf(readingContext(context));
   const found = await client.emergencies.find(parseHexId(input.id), options);
-  const [setting, opened] = await Promise.all([
+  const [setting, opened, reason] = await Promise.all([
     found && readEmergencySetting(client, found.patient, options),
     client.emergencies.open(parseHexId(input.id), options),
+    tryOpenEmergencyReason(client, parseHexId(input.id), options),
   ]);
   const height = client.vault.newestHeight;
   const { records: current, complete, isLive, hasUnreadable } = opened;
@@ -186,6 +190,10 @@ export async function openEmergencyAsDoctor(
   const displayContext = buildDisplayContext(current, undefined, { calendar: 'reader' });
   return {
     summary: summaries[0]?.view ?? (isLive ? liveSummaryView(live, hasUnreadable) : null),
+    warning: identityWarning(
+      reason?.about,
+      (summaries[0] && summaryPatient(summaries[0].record)) ?? displayContext.patient,
+    ),
     gap: isCurrent ? null : isLive ? 'live' : opened.summary === 'devices' ? 'devices' : 'behind',
     records: rest
       .filter((record) => record !== summaries[0]?.record)

@@ -1,7 +1,6 @@
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { compareBirthDates } from '#client/clinical';
 import {
-  ClientError,
   findErasedPatients,
   isInCharge,
   listedName,
@@ -14,6 +13,7 @@ import {
   type IdentityLimit,
   type PhrClient,
 } from '#client/sdk';
+import { listRosterEntries } from '../desk/rosters.ts';
 import { institutionDisplayName, institutionNames, isPresentPatient, parseHexId } from '../directory.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -67,7 +67,7 @@ export async function namesInShares(
 
 /** Patients who were approved with this name and date of birth: their numbers, and where they are registered. */
 export interface FoundPatients {
-  found: { id: string; home: string }[];
+  found: { id: string; home: string; isAlias?: true }[];
   /** Institutions whose patients could not all be searched. */
   unchecked: string[];
   limit: IdentityLimit | null;
@@ -119,7 +119,9 @@ export async function findPatient(
   const found = await mapConcurrently([...ids.values()], async (id) => {
     const person = await client.people.find(id, { signal });
     const isThere = isPresentPatient(person);
-    return isThere ? [{ id: toHex(id), home: institutionDisplayName(client, person.home) }] : [];
+    const theirs = matches.filter((match) => equalBytes(match.person, id));
+    const mark = theirs.length > 0 && theirs.every(({ isAlias }) => isAlias) && { isAlias: true as const };
+    return isThere ? [{ id: toHex(id), home: institutionDisplayName(client, person.home), ...mark }] : [];
   });
   const institutions = unchecked.map(({ institution }) => institution);
   const name = listedName(input);
@@ -138,20 +140,11 @@ async function findInRosters(
 ): Promise<Uint8Array[]> {
   const isSame = (a: string, b: string): boolean =>
     a.trim().localeCompare(b.trim(), 'en', { sensitivity: 'base' }) === 0;
-  const rosters = await mapConcurrently(await client.teams.mine({ signal }), ({ id }) =>
-    client.roster.list(id, { signal }).catch((error: unknown) => {
-      // Rules before version 5 have no roster.
-      if (error instanceof ClientError && ['input-invalid', 'no-access'].includes(error.code))
-        return undefined;
-      throw error;
-    }),
-  );
-  return rosters
-    .flatMap((roster) => roster?.entries ?? [])
+  return (await listRosterEntries(client, { signal }))
     .filter(
       (entry) =>
         ['same', 'compatible'].includes(compareBirthDates(entry.birthDate, birthDate)) &&
-        isSame(entry.family, family) &&
+        [entry.family, ...(entry.former?.split(', ') ?? [])].some((one) => isSame(one, family)) &&
         isSame(entry.given, given),
     )
     .map(({ patient }) => patient);

@@ -5,6 +5,7 @@ const entries = () => import('./entries.ts');
 const actions = () => import('./clinical-actions.ts');
 const appointment = () => import('./edit-appointment.ts');
 const inError = () => import('./entered-in-error.ts');
+const formerNames = () => import('./former-names.ts');
 const history = () => import('./history.ts');
 
 /** Calls for key information and appointments that are entered by hand, by any role that may write. */
@@ -18,6 +19,8 @@ export const entryCalls = {
   'entry.saveEntry': lazyCall(entries, (module) => module.saveEntry),
   'entry.addChartEntry': lazyCall(entries, (module) => module.addChartEntry),
   'entry.readDetails': lazyCall(history, (module) => module.readDetails),
+  'entry.mayForgetFormerNames': lazyCall(formerNames, (module) => module.mayForgetFormerNames),
+  'entry.forgetFormerNames': lazyCall(formerNames, (module) => module.forgetFormerNames),
   'entry.setDetails': lazyCall(history, (module) => module.setDetails),
   'entry.readHistoryEntry': lazyCall(history, (module) => module.readHistoryEntry),
   'entry.saveHistoryEntry': lazyCall(history, (module) => module.saveHistoryEntry),

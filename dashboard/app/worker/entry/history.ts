@@ -2,15 +2,12 @@
 import { toHex } from '#crypto';
 import { buildDisplayContext, ClientError, findCurrent, isReplaced, parseRecordResource } from '#client/sdk';
 import {
-  addressOf,
-  contactPointsOf,
   correctHistoryEntry,
   createRecordContext,
-  currentName,
   newestResults,
   SMOKING_CODE,
-  textOf,
   toHistoryEntry,
+  typedDetailsOf,
   type DetailsChange,
   type HistoryEntry,
 } from '#client/clinical';
@@ -36,12 +33,7 @@ export async function readDetails(
   const chart = await requireWriteAccess(context, patient);
   const { records } = await keyInformationRecords(chart, { defersDocuments: true });
   const shown = buildDisplayContext(records, await patientIdentity(chart, records));
-  const person = shown.details ?? {};
-  return {
-    phone: textOf(contactPointsOf(person).find(({ system }) => system !== 'email')?.['value']) ?? '',
-    address: addressOf(person),
-    family: textOf(currentName(person, shown)?.['family']) ?? '',
-  };
+  return typedDetailsOf(shown.details ?? {}, shown);
 }
 
 export async function setDetails(

@@ -1,5 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
 import type { Team } from '#consensus/ledger';
+import { TEAM_MEMBERS_MIN } from '#consensus/ledger';
 import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { listChoices } from '../people/choices.ts';
@@ -33,7 +34,18 @@ export async function getMembers(context: WorkerContext, input: { team: string }
   const { renewal, earlierKeyHolders } = await pendingKeyWork(client, team, members, options);
   const isMember = team.members.some(({ person }) => equalBytes(person, client.keys.id));
   const canFillRoster = isMember && hasJobs;
-  return { canManage, canRemove, canFillRoster, hasJobs, members, candidates, renewal, earlierKeyHolders };
+  const hasNoSpare = team.members.length <= TEAM_MEMBERS_MIN;
+  return {
+    canManage,
+    canRemove,
+    hasNoSpare,
+    canFillRoster,
+    hasJobs,
+    members,
+    candidates,
+    renewal,
+    earlierKeyHolders,
+  };
 }
 
 /**

@@ -184,7 +184,7 @@ it('a nurse corrects a card patient’s surname and next of kin, and the desk se
   await signIn('rosa', 'doctor');
   await navigateAndWait(page, cardChart);
   await see(page, 'DAHL, Erna');
-  await see(page, uiText('desk.details.change'));
+  await see(page, uiText('desk.details.title'));
   expect(await page.locator('main').innerText()).not.toContain('030 1111');
   await inspect(page, 'desk');
 });

@@ -5,7 +5,7 @@ import { ClientError, createClient, flushCachedViews, loadCachedView } from '#cl
 import { browserOfflineStore } from '../../../../dashboard/app/worker/browser-store/offline-store.ts';
 import { draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
 import { deleteExpiredRows } from '../../../../dashboard/app/worker/cache/keyring-rows.ts';
-import { listKeptEnrolments } from '../../../../dashboard/app/worker/desk/enrolment.ts';
+import { listKeptEnrolments } from '../../../../dashboard/app/worker/desk/kept-enrolments.ts';
 import { rememberRequestedPatient } from '../../../../dashboard/app/worker/doctor/known-patients.ts';
 import { listAllergens } from '../../../../dashboard/app/worker/entry/entries.ts';
 import { openBrowserJournal } from '../../../../dashboard/app/worker/patient/import-journal.ts';

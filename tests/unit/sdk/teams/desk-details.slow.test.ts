@@ -1,111 +1,264 @@
-/** What `person.details` is for, built from the SDK's parts: a desk without keys renames a patient, and both names find her. */
-import { beforeAll, expect, it } from 'vitest';
-import { decode, encodeUserData, toHex } from '#crypto';
-import { readIdentifiers, readPerson, readTeam, readTeamKey, STATE } from '#consensus/ledger';
-import { Keyrings } from '../../../../client/sdk/keys/keyring/keyring.ts';
-import {
-  findBox,
-  findNoteSender,
-  messageContext,
-  openNote,
-  sealToEach,
-} from '../../../../client/sdk/keys/sealed-note.ts';
-import { Connection } from '../../../../client/sdk/network/connection.ts';
+/** A surname, phone or address is changed once, and every copy follows. */
+import { beforeAll, expect, it, vi } from 'vitest';
+import { toHex } from '#crypto';
+import { DETAIL_NOTES_MAX, STATE } from '#consensus/ledger';
+import { appliedRequestOf, typedDetailsOf } from '#client/clinical';
+import { knownPatients, updateOwner } from '#client/sdk';
+import { catchUpDetails } from '../../../../client/sdk/teamwork/details/catch-up.ts';
 import { identityOf, refused, Scene } from '../moves/scene.ts';
 import { registerAndApprove } from '../support/clinic.ts';
 import { eraseAccount } from '../support/erasure.ts';
+import { openHospital } from '../support/hospital.ts';
+import { keyHolders } from '../support/region.ts';
 
 let s: Scene;
 let desk;
+let wardDesk;
+
+async function receptionist(scene: Scene, name: string, { doctor, team, node }) {
+  const one = await registerAndApprove(scene.network, name, 'staff', node, { given: 'Rosa', family: name });
+  await doctor.teams.addMembers(team, [one.keys.id], { job: 'receptionist' });
+  return one;
+}
+
 beforeAll(async () => {
   s = await Scene.open();
-  desk = await registerAndApprove(s.network, 'desk', 'staff', 1);
-  await s.east.doctor.teams.addMembers(s.east.team, [desk.keys.id], { job: 'receptionist' });
+  desk = await receptionist(s, 'desk', s.north);
+  wardDesk = await receptionist(s, 'ward desk', s.east);
 });
 
-const get = (key) => s.network.state.get(key);
+const fresh = ({ keys }) => s.network.client(keys);
+const notesOf = (patient) => STATE.details.read((key) => s.network.state.get(key), patient)?.notes ?? [];
 
-function connectionOf({ keys }, node) {
-  const { genesisBytes: genesis, backend, nodes } = s.network;
-  const where = {
-    baseUrl: 'http://node.test',
-    nodeId: toHex(nodes[node].id),
-    fetch: s.network.fetchOf(node),
-  };
-  return new Connection({ ...where, genesis, backend, keys, clock: { now: () => s.network.timeMs } });
+/** Her Patient resource as it is stored, by a reading that applies no request. */
+async function stored(patient) {
+  const { entries } = await fresh(s.north.doctor).chart({ patient }).search({ text: 'type:Patient' });
+  return entries.find(({ resource }) => resource.resourceType === 'Patient').resource;
 }
 
-const tagsOf = async (client, profile) =>
-  (await client.identities.check(client.keys.id, identityOf(profile))).identifiers;
-
-/** Seals a change to the patient and her practice, and adds the new name's tags to her present ones. */
-async function rename(patient, profile, family) {
-  const { keyNumber } = readTeam(get, s.north.team);
-  const practice = { id: s.north.team, keys: readTeamKey(get, s.north.team, keyNumber) };
-  const connection = connectionOf(desk, 1);
-  const block = sealToEach(connection, [readPerson(get, patient), practice], encodeUserData({ family }));
-  const note = await connection.blocks.putRaw(block, {});
-  const add = [...readIdentifiers(get, patient), ...(await tagsOf(desk, { ...profile, family }))];
-  await desk.submit('person.details', { patient, note, add, drop: [] });
-  return note;
+async function shown(patient, reader = s.north.partner) {
+  const [{ resource }] = (await fresh(reader).chart({ patient }).search({ type: 'Patient' })).entries;
+  return resource;
 }
 
-/** A doctor of her practice opens the newest note with the team's key. */
-async function openNewestNote(patient) {
-  const connection = connectionOf(s.north.partner, 0);
-  const { by, note } = (await connection.state.entry(STATE.details, patient, {})).notes.at(-1);
-  const { team: id } = s.north;
-  const key = await new Keyrings(connection).unlocker.teamKeys.open(id, readTeam(get, id).keyNumber, {});
-  const keys = { id, seal: key.keys, publicKeys: connection.keys.publicKeys };
-  const sealed = {
-    from: await findNoteSender(connection, by, {}, {}),
-    box: findBox(await connection.blocks.get(note, {}), id),
-    context: messageContext(connection, by, id),
-  };
-  return openNote({ backend: connection.backend, keys }, sealed, (bytes) => decode(bytes, 4096)).value;
-}
+const surnames = ({ name }) => name.map(({ family }) => family);
 
-/** The patients whom a doctor of a third institution proves under a further name. A search computes the tags of both places. */
-async function foundAs(profile) {
-  const tags = [...(await tagsOf(s.north.doctor, profile)), ...(await tagsOf(s.east.doctor, profile))];
-  const proven = await s.west.doctor.read(tags.map((tag) => STATE.alias.key(tag)));
-  return [...new Set(tags.flatMap((tag) => STATE.alias.read(proven.get, tag)?.ids.map(toHex) ?? []))];
-}
-
-it('takes a change from another hospital’s desk to her chart, and keeps both names after a correction', async () => {
-  const { north, east } = s;
-  const { patient, card, profile } = await s.enrol('Eva', { profile: { family: 'Holm' } });
-  await desk.carePeriods.admit({ card, team: east.team });
-  await rename(patient, profile, 'Lind');
-  await expect(s.read(desk, patient)).rejects.toMatchObject({ code: 'no-access' });
-  await desk.carePeriods.end(patient, east.team);
-  await refused('not-permitted', rename(patient, profile, 'Nord'));
-
-  await north.partner.chart({ patient }).setDetails(await openNewestNote(patient));
-  const { entries } = await north.doctor.roster.list(north.team, { query: 'Lind' });
-  expect(entries.map((one) => one.patient)).toEqual([patient]);
-
-  const corrected = { ...profile, family: 'Lind' };
-  const { identifiers } = await north.admin.identities.check(patient, identityOf(corrected));
-  await north.admin.people.correct(patient, corrected, { identifiers });
+/** The surnames that find her in a team's list. */
+async function listed(patient, families, who = desk, { team } = s.north) {
   const found = [];
-  for (const family of ['Holm', 'Lind', 'Nord']) found.push(await foundAs({ ...profile, family }));
-  expect(found).toEqual([[toHex(patient)], [toHex(patient)], []]);
+  for (const query of families) {
+    const { entries } = await who.roster.list(team, { query });
+    if (entries.some((one) => toHex(one.patient) === toHex(patient))) found.push(query);
+  }
+  return found;
+}
+
+/** The surnames that find her from another institution. */
+async function found({ patient, profile }, families) {
+  s.days(1);
+  const finding = [];
+  for (const family of families) {
+    const people = await s.findByName({ profile: { ...profile, family } });
+    if (people.some((one) => toHex(one) === toHex(patient))) finding.push(family);
+  }
+  return finding;
+}
+
+it('takes a desk’s change to the list, the search, the chart, the summary and the feeds', async () => {
+  const maria = await s.enrol('Maria', {
+    profile: { family: 'Holm', birthDate: '1961-04-12', contact: '555 0100' },
+  });
+  const { patient } = maria;
+  const change = { family: 'Lind', phone: '555 0111', address: '2 Elm Street' };
+  const names = ['Holm', 'Lind', 'Nord'];
+  await s.write(s.north.doctor, patient, 'Penicillin');
+  await desk.details.change(patient, change);
+  expect(await desk.details.status(patient)).toMatchObject({ isWaiting: true, search: 'done' });
+  expect(await found(maria, names)).toEqual(['Holm', 'Lind']);
+  // Opening the chart before the request is applied must not put the old name back.
+  expect(surnames(await stored(patient))).toEqual(['Holm']);
+  expect(await listed(patient, names)).toEqual(['Holm', 'Lind']);
+
+  const resource = await shown(patient);
+  expect([typedDetailsOf(resource), surnames(resource)]).toEqual([change, ['Lind', 'Holm']]);
+  expect(appliedRequestOf(resource, 'by')).toBe('Rosa desk');
+  expect(await desk.roster.details(s.north.team, [patient])).toMatchObject([
+    { family: 'Lind', former: 'Holm' },
+  ]);
+  expect(await s.north.admin.details.status(patient)).toMatchObject({
+    isWaiting: false,
+    current: { family: 'Lind', former: 'Holm', phone: '555 0111' },
+  });
+  expect(await fresh(s.north.doctor).details.sync(patient)).toBe(false);
+  expect(notesOf(patient).map(({ by }) => by)).toEqual([desk.keys.id, s.north.partner.keys.id]);
+  expect(await s.north.doctor.emergencies.summaryStatus(patient)).toBe('current');
+  expect(keyHolders(s.network, patient).map((id) => toHex(id))).not.toContain(toHex(desk.keys.id));
+  await expect(s.read(desk, patient)).rejects.toMatchObject({ code: 'no-access' });
+
+  await using hospital = await openHospital(fresh(s.north.partner), patient, '71');
+  const result = (family, n) =>
+    hospital.send(
+      'ORU^R01',
+      `2027-01-0${n}T08:00:00`,
+      `PID|1||71^^^EAST^MR||${family}^Maria||19610412`,
+      `OBR|1||F${n}|2823-3^Potassium^LN|||2027010${n}0700`,
+      'OBX|1|NM|2823-3^Potassium^LN||4.1|mmol/L|||||F',
+    );
+  await result('Holm', 1);
+  await result('Lind', 2);
+  await expect(result('Nord', 3)).rejects.toThrow(/./);
+  await hospital.send('ADT^A08', '2027-01-04T08:00:00', 'PID|1||71^^^EAST^MR||Holm^Maria||19610412');
+  expect(surnames(await shown(patient))).toEqual(['Lind', 'Holm']);
 });
 
-it('lets a false name lock nobody out, names its sender, and erases names and notes with the account', async () => {
-  const profile = { given: 'Anna', family: 'Falk', birthDate: '1975-07-15' };
-  const bo = await s.register('bo', 0, profile);
-  const patient = bo.keys.id;
-  await s.write(bo, patient, 'Latex');
-  await bo.carePeriods.open({ patient, team: s.east.team });
-  const note = await rename(patient, profile, 'Sand');
-  const { lines } = await bo.audit.whoHasSeen(patient);
-  expect(lines.find(({ kind }) => kind === 'person.details')?.actor).toEqual(desk.keys.id);
+it('survives a discharge and a correction, and yields to a doctor’s later word', async () => {
+  const { north, east } = s;
+  const eva = await s.enrol('Eva', { profile: { family: 'Berg' } });
+  const { patient, card, profile } = eva;
+  await wardDesk.carePeriods.admit({ card, team: east.team });
+  await wardDesk.details.change(patient, { family: 'Ek' });
+  await wardDesk.carePeriods.end(patient, east.team);
+  await refused('not-permitted', wardDesk.details.change(patient, { family: 'Nord' }));
+  const scope = { watchers: [north.team], family: [] };
+  expect(await catchUpDetails(fresh(north.doctor), scope, s.network.height, {})).toBe(true);
+  expect([surnames(await stored(patient)), await listed(patient, ['Berg', 'Ek'])]).toEqual([
+    ['Ek', 'Berg'],
+    ['Berg', 'Ek'],
+  ]);
+  await north.admin.people.correct(patient, { ...profile, family: 'Ek' });
+  expect(await found(eva, ['Berg', 'Ek'])).toEqual(['Berg', 'Ek']);
 
-  const anna = await s.enrol('Anna', { profile: { ...profile, family: 'Sand' } }, s.east);
-  expect(await s.findByName(anna)).toEqual([anna.patient, patient]);
-  expect([await foundAs(anna.profile), s.network.blocks.has(String(note))]).toEqual([[toHex(patient)], true]);
-  await eraseAccount(s.network, bo);
-  expect([await foundAs(anna.profile), s.network.blocks.has(String(note))]).toEqual([[], false]);
+  await desk.details.change(patient, { phone: '555 0101' });
+  await north.doctor.details.change(patient, { phone: '555 0102' });
+  expect(typedDetailsOf(await shown(patient)).phone).toBe('555 0102');
+
+  const [entry] = (await north.doctor.chart({ patient }).search({ type: 'Patient' })).entries;
+  await desk.details.change(patient, { phone: '555 0103', address: '1 Mill Lane' });
+  const telecom = [{ system: 'phone', value: '555 0104' }];
+  await north.doctor.chart({ patient }).update(entry, { ...entry.resource, telecom });
+  expect(typedDetailsOf(await shown(patient))).toEqual({
+    family: 'Ek',
+    phone: '555 0104',
+    address: '1 Mill Lane',
+  });
+});
+
+it('updates another team’s list from a nurse’s change, in a started client', async () => {
+  const { patient, card } = await s.enrol('Ida', { profile: { family: 'Ros' } });
+  await wardDesk.carePeriods.admit({ card, team: s.east.team });
+  await s.north.doctor.chart({ patient }).setDetails({ family: 'Vik' });
+  await desk.details.change(patient, { phone: '555 0105' });
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldAdvanceTime: true });
+  const client = fresh(s.east.doctor);
+  try {
+    await client.start();
+    await vi.advanceTimersByTimeAsync(10_000);
+    await expect.poll(() => desk.details.status(patient)).toMatchObject({ isWaiting: false, search: 'done' });
+    await expect.poll(() => listed(patient, ['Ros', 'Vik'], wardDesk, s.east)).toEqual(['Ros', 'Vik']);
+  } finally {
+    vi.useRealTimers();
+    await client.stop();
+  }
+});
+
+it('finds a surname that the patient typed only once staff confirm it, until she has it forgotten', async () => {
+  const profile = { family: 'Dahl', given: 'Sara', birthDate: '1980-06-14' };
+  const sara = await s.register('sara', 0, profile);
+  const patient = sara.keys.id;
+  await sara.chart().setDetails({ phone: '555 0106' });
+  await desk.carePeriods.admit({ card: (await sara.cards.issue(patient)).card, team: s.north.team });
+  await sara.details.change(patient, { family: 'Moe' });
+  expect((await knownPatients(sara, patient)).flatMap(surnames)).toEqual(['Dahl', 'Moe']);
+  await fresh(s.north.doctor).details.sync(patient);
+  await s.north.doctor.details.change(patient, { phone: '555 0107' });
+  expect([await listed(patient, ['Dahl', 'Moe']), await found({ patient, profile }, ['Moe'])]).toEqual([
+    ['Dahl', 'Moe'],
+    [],
+  ]);
+  expect((await desk.details.status(patient)).search).toBe('unconfirmed');
+  await refused('not-permitted', sara.details.confirm(patient, 'Moe'));
+  await refused('details-changed', desk.details.confirm(patient, 'Dahl'));
+  await desk.details.confirm(patient, 'Moe');
+  await desk.details.change(patient, { family: 'Aas' });
+  expect(await found({ patient, profile }, ['Moe', 'Aas'])).toEqual(['Moe', 'Aas']);
+
+  await refused('not-permitted', desk.details.forgetFormerNames(patient));
+  await sara.details.forgetFormerNames(patient);
+  expect(await found({ patient, profile }, ['Moe', 'Aas'])).toEqual(['Aas']);
+  const { lines } = await sara.audit.whoHasSeen(patient);
+  expect(lines.filter(({ kind }) => kind === 'person.details').map(({ actor }) => actor)).toContainEqual(
+    desk.keys.id,
+  );
+  const [{ note }] = notesOf(patient);
+  await eraseAccount(s.network, sara);
+  expect([await found({ patient, profile }, ['Aas']), s.network.blocks.has(String(note))]).toEqual([
+    [],
+    false,
+  ]);
+});
+
+it('lets a false name lock nobody out, and marks it', async () => {
+  const profile = { given: 'Anna', family: 'Falk', birthDate: '1975-07-15' };
+  const falk = await s.enrol('Anna', { profile });
+  await desk.details.change(falk.patient, { family: 'Sand' });
+  const sand = await s.enrol('Anna', { profile: { ...profile, family: 'Sand' } });
+  const { matches } = await s.west.doctor.identities.find(identityOf(sand.profile));
+  expect(matches.map(({ person, isAlias }) => [person, isAlias])).toEqual([
+    [sand.patient, undefined],
+    [falk.patient, true],
+  ]);
+  await s.north.admin.details.change(falk.patient, { family: 'Falk' });
+  await s.north.admin.details.forgetFormerNames(falk.patient);
+  expect(await found(falk, ['Falk', 'Sand'])).toEqual(['Falk']);
+});
+
+it('refuses a bad change, passes over a bad note, and loses no request to a full list', async () => {
+  const { patient } = await s.enrol('Lea');
+  for (const change of [{}, { phone: 'none' }, { family: ' ' }, { birthDate: '1999-01-01' }])
+    await refused('input-invalid', desk.details.change(patient, change));
+  const [note] = await desk.put([{ codec: 'raw', bytes: Uint8Array.of(1, 2, 3) }]);
+  await desk.submit('person.details', { patient, note, add: [], drop: [] });
+  await desk.details.change(patient, { address: '1 Mill Lane' });
+  for (let i = 1; i < DETAIL_NOTES_MAX; i++) await desk.details.change(patient, { phone: `555 020${i}` });
+  await refused('details-waiting', desk.details.change(patient, { phone: '555 0300' }));
+  expect(typedDetailsOf(await shown(patient))).toMatchObject({ address: '1 Mill Lane', phone: '555 0207' });
+  expect((await desk.details.status(patient)).isWaiting).toBe(false);
+});
+
+it('changes a name while no identity check can run, and tags it later', async () => {
+  const tora = await s.enrol('Tora');
+  const withoutChecks = ({ keys }) => {
+    const fetch = s.network.fetchOf(0);
+    const failing = (url, init) =>
+      String(url).includes('/identity/') ? Promise.reject(new TypeError('fetch failed')) : fetch(url, init);
+    return s.network.clientOver(keys, failing, 0, { members: 'trust-node' });
+  };
+  await withoutChecks(desk).details.change(tora.patient, { family: 'Li' });
+  expect(await withoutChecks(s.north.partner).details.sync(tora.patient)).toBe(true);
+  expect((await desk.details.status(tora.patient)).search).toBe('due');
+  await fresh(s.north.doctor).details.sync(tora.patient);
+  expect(await found(tora, ['Sandvik', 'Li'])).toEqual(['Sandvik', 'Li']);
+});
+
+it('keeps the former surname after a correction of the profile, but no corrected given name', async () => {
+  const profile = { family: 'Strand', given: 'Mario', birthDate: '1990-03-16' };
+  const client = await s.register('maria', 0, profile);
+  const patient = client.keys.id;
+  await client.chart().setDetails({ address: '1 Mill Lane' });
+  await s.north.admin.people.correct(patient, { ...profile, family: 'Lund', given: 'Maria' });
+  await updateOwner(client);
+  expect((await shown(patient, client)).name).toMatchObject([
+    { use: 'official', family: 'Lund', given: ['Maria'] },
+    { use: 'old', family: 'Strand', given: ['Maria'] },
+  ]);
+});
+
+it('writes nothing that release 0.10.0 cannot read before rules version 8', async () => {
+  const old = await Scene.open(7);
+  const oldDesk = await receptionist(old, 'desk', old.north);
+  const { patient } = await old.enrol('Eva');
+  await refused('details-need-vote', oldDesk.details.change(patient, { family: 'Ek' }));
+  await old.north.doctor.details.change(patient, { family: 'Ek' });
+  const [entry] = await oldDesk.roster.details(old.north.team, [patient]);
+  expect([entry.family, entry.former]).toEqual(['Ek', undefined]);
 });
