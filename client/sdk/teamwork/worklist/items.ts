@@ -110,17 +110,25 @@ export interface CareRenewal {
   readonly missingApprovals: readonly ('doctor' | 'administrator' | 'outside-administrator')[];
 }
 
+/** A team that is not the clinician's own. */
+export interface OtherTeam {
+  readonly id: Uint8Array;
+  readonly name: string;
+}
+
 /**
- * Care that ends within a week: the patient's last, that of a team that is still at work with her, or a treating share
- * while she has a device. Such a team's care stays listed for two weeks after it has ended.
+ * Care that ends within a week: the patient's last, a team's, or a treating share while she has a device. A team's care that
+ * lapses without a discharge is then listed for two weeks, for that team and for her home team.
  */
 interface CareEnding extends WorkItemBase {
   readonly kind: 'care-ending';
   /** Nobody takes over her open items and her devices' alerts. */
   readonly isLastCare: boolean;
   readonly hasEnded: boolean;
-  /** Absent for a cover, a share and a closed record. */
+  /** Absent for a cover, a share, a closed record and another team's care. */
   readonly renewal?: CareRenewal;
+  /** For the home team: the team whose care has lapsed. */
+  readonly otherTeam?: OtherTeam;
 }
 
 /** The patient is a closed duplicate whose merge has to be resumed or decided; see `cards.merge`. */

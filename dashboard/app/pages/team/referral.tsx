@@ -1,7 +1,7 @@
 import './referral.css';
 import { useState } from 'preact/hooks';
 import type { StoredReferral } from '#client/sdk';
-import { Button, LevelTag, Link, Literal } from '../../design/index.ts';
+import { Button, LevelTag, Link, Literal, Tag } from '../../design/index.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -38,6 +38,7 @@ export function ReferralDetails({ referral }: { referral: StoredReferral }) {
     <>
       <p>
         {isUrgent && isOpen ? <LevelTag level="urgent" /> : null}{' '}
+        {referral.isOngoing ? <Tag>{t('team.referral.ongoing')}</Tag> : null}{' '}
         <ReferralStatus referral={{ ...referral, isUrgent: isUrgent && !isOpen }} />
       </p>
       {answer?.reason ? (

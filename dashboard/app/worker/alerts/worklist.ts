@@ -44,6 +44,8 @@ export interface EndingCare
   extends ListedChart, Pick<ItemOf<'care-ending'>, 'id' | 'isLastCare' | 'hasEnded'> {
   untilMs: number;
   renewal?: Omit<NonNullable<ItemOf<'care-ending'>['renewal']>, 'team'> & { team: string };
+  /** For the home team: the name of the team whose care has lapsed. */
+  otherTeam?: string;
 }
 
 export interface WorklistView {
@@ -116,7 +118,7 @@ const listedChart = ({ patient, grant, via, person }: WorkSubject): ListedChart 
 });
 
 function endingView(item: ItemOf<'care-ending'>): EndingCare {
-  const { id, timeMs: untilMs, isLastCare, hasEnded, renewal } = item;
+  const { id, timeMs: untilMs, isLastCare, hasEnded, renewal, otherTeam } = item;
   return {
     ...listedChart(item),
     id,
@@ -124,6 +126,7 @@ function endingView(item: ItemOf<'care-ending'>): EndingCare {
     isLastCare,
     hasEnded,
     ...(renewal && { renewal: { ...renewal, team: toHex(renewal.team) } }),
+    ...(otherTeam && { otherTeam: otherTeam.name }),
   };
 }
 

@@ -3,7 +3,13 @@
  * change it. Ids are hex.
  */
 import { toHex } from '#crypto';
-import { ignoreEnded, mapConcurrently, type AccessList, type PersonAccess } from '#client/sdk';
+import {
+  ignoreEnded,
+  mapConcurrently,
+  tolerateFailure,
+  type AccessList,
+  type PersonAccess,
+} from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { guardianshipRow } from '../guardianships.ts';
 import { chartOf, readingContext, type ChartAccess } from '../record/chart-access.ts';
@@ -27,7 +33,10 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
   ];
   const ids = [...people.map(({ person }) => person), ...covers.flatMap(({ namedBy }) => namedBy)];
   const teamIds = [...teams, ...(dormantTeam ? [dormantTeam] : [])].map(({ team }) => team);
-  const [who, teamOf, shares, hasTeams, head, erasures, decidesAlone] = await Promise.all([
+  const isReferred =
+    teams.some(({ ground, untilMs }) => ground !== 'emergency' && untilMs !== null) &&
+    teams.some(({ untilMs }) => untilMs === null);
+  const [who, teamOf, shares, hasTeams, head, erasures, decidesAlone, referred] = await Promise.all([
     lookUpPeople(client, ids, options),
     lookUpTeams(client, [...teamIds, ...barredTeams], options),
     grantRows(chart, list.shares),
@@ -35,6 +44,7 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
     client.head(options),
     client.erasure.requests(patient, options),
     decidesErasureAlone(chart),
+    isReferred ? client.referrals.list({ patient }, options).catch(tolerateFailure(options)) : undefined,
   ]);
   const named = ({ person, reads, obstacle }: PersonAccess) => {
     const { id, name, home } = who(person);
@@ -71,6 +81,7 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
       ground,
       sinceMs,
       untilMs,
+      isOngoing: referred?.referrals.some((one) => one.isOngoing && toHex(one.team) === toHex(team)) === true,
       members: members.map((one) => ({ ...named(one), job: one.job })).toSorted(byName),
       whoCanEnd,
       canBar,

@@ -68,6 +68,7 @@ interface NewReferralInput extends ReferralInput {
   kind: ReferralKind;
   card?: string;
   isUrgent: boolean;
+  isOngoing?: boolean;
   letter: string;
   /** Together with `nowMs`, this makes a retry store the same records. */
   submission: string;
@@ -79,12 +80,13 @@ export async function writeReferral(
   input: NewReferralInput,
 ): Promise<{ height: number }> {
   const { client, options } = callerOf(context);
-  const { kind: scope, isUrgent, letter, submission: id, nowMs: timeMs } = input;
+  const { kind: scope, isUrgent, isOngoing = false, letter, submission: id, nowMs: timeMs } = input;
   const referral = {
     ...idsOf(input),
     scope,
     card: input.card?.trim(),
     isUrgent,
+    isOngoing,
     letter,
     request: { id, timeMs },
   };

@@ -38,17 +38,15 @@ const NAMED = { person: { name: 'EXAMPLE, pat' } };
 
 describe('a team’s care', () => {
   it.each([4, 6])(
-    'is listed once the team writes, and as lapsed for two weeks, under rules %i',
+    'is listed although nobody wrote, and as lapsed for both teams for two weeks, under rules %i',
     async (rules) => {
       using world = await lastWeek(rules);
-      await add(world, 'gp', potassium(4.2));
-      await expectEndings(world, 'chief');
-      await add(world, 'nurse', potassium(4.4));
       await expectEndings(world, 'chief', { ...NAMED, isLastCare: false, hasEnded: false });
       await expectEndings(world, 'gp');
       world.wait(7);
       const lapsed = { hasEnded: true, isLastCare: false, renewal: { hasCard: true, missingApprovals: [] } };
       await expectEndings(world, 'chief', { ...lapsed, ...(rules > 4 && NAMED) });
+      await expectEndings(world, 'gp', { hasEnded: true, otherTeam: { id: await world.team('ward') } });
       await world.admit('erik', 'casualty');
       expect(readCare((key) => world.network.state.get(key), world.patient).periods).toHaveLength(2);
       expect(await endings(await world.as('chief'))).toMatchObject([{ ...lapsed, ...NAMED }]);
@@ -57,9 +55,8 @@ describe('a team’s care', () => {
     },
   );
 
-  it('names the missing approvals, while a device is connected', async () => {
+  it('names the missing approvals', async () => {
     using world = await lastWeek();
-    const device = await world.id(await world.device('gp'));
     const [chief, period] = [
       await world.as('chief'),
       { patient: world.patient, team: await world.team('ward') },
@@ -75,8 +72,6 @@ describe('a team’s care', () => {
     await chief.carePeriods.extend(period.patient, period.team);
     await expectMissing('outside-administrator');
     await world.approvePending(world.administrator(2), CONSORTIUM);
-    await (await world.as('gp')).care.revokeDevice(device);
-    world.wait(86);
     await expectEndings(world, 'nurse');
   });
 
@@ -104,6 +99,8 @@ describe('a team’s care', () => {
     expect(await endings(chief)).toHaveLength(count);
     world.wait(7);
     expect(await endings(chief)).toHaveLength(count);
+    // Neither of them had the list open in the last week.
+    for (const name of ['night', 'gp']) expect(await endings(await world.as(name)), name).toHaveLength(count);
   });
 
   it.each([

@@ -1,4 +1,4 @@
-/** Warns before care expires that somebody relies on, and says when a team's care has lapsed. */
+/** Warns before care expires, and tells a team and the patient's home team when its care has lapsed without a discharge. */
 import { DAY_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import {
@@ -15,9 +15,11 @@ import { followState } from '../../../network/ledger/follow-state.ts';
 import { mapConcurrently } from '../../../network/transport/concurrency.ts';
 import { tolerateFailure } from '../../../network/transport/tolerate-failure.ts';
 import { reuse, stateMark } from '../../../reading/cache/reuse.ts';
+import { teamNameOf } from '../../referrals/read-referrals.ts';
 import { caredUntilMs } from '../../teams/last-care.ts';
+import type { PatientDetails } from '../../teams/patient-details.ts';
 import type { CarePatient } from '../care-index.ts';
-import type { CareRenewal, WorkItem, WorkSubject } from '../items.ts';
+import type { CareRenewal, OtherTeam, WorkItem, WorkSubject } from '../items.ts';
 import { loadRosterNames, personOf } from '../patient-names.ts';
 import { subjectOf, type WorkRun, type WorkSource } from '../source.ts';
 import { clinicalPeriods } from '../tasks/find-tasks.ts';
@@ -34,11 +36,11 @@ import { readRenewal } from './renewal.ts';
 import {
   hasConnectedDevice,
   hasLeftAfterStay,
-  isAtWork,
   isMonitoring,
+  lastWriteMs,
   readTeamWrites,
-  RECENT_WORK_MS,
-} from './team-work.ts';
+  type TeamWrite,
+} from './finished-stay.ts';
 
 const END_WARNING_MS = 7 * DAY_MS;
 /** Patients checked concurrently, so that their state reads share requests. */
@@ -53,6 +55,7 @@ interface Ending {
   readonly timeMs: number;
   readonly isLastCare: boolean;
   readonly renewal?: CareRenewal | undefined;
+  readonly otherTeam?: OtherTeam;
 }
 
 export const endingCare: WorkSource = {
@@ -110,77 +113,113 @@ async function personalEnding(run: WorkRun, candidate: Candidate): Promise<Endin
 
 async function teamEnding(run: WorkRun, entry: CarePatient, care: LimitedCare): Promise<Ending | undefined> {
   const { client, index } = run;
-  const { temporaryCare, hasDevice, writtenMs, revision } = entry.facts;
+  const { temporaryCare, revision } = entry.facts;
   const isLastCare = temporaryCare?.endsMs === care.untilMs;
-  if (!isLastCare && !hasDevice && writtenMs < care.untilMs - RECENT_WORK_MS) return undefined;
   const nowMs = nowOf(client);
   // A request for an extension puts her on the change list, but changes none of her facts.
   const mark = [revision, index.changeOf(entry), nowMs < care.untilMs].join();
   const read = (get: Get) => ({
-    isWorking: isAtWork(get, care),
     isMonitored: isMonitoring(get, care),
     writes: readTeamWrites(get, care),
     renewal: readRenewal(get, care, nowMs),
   });
-  const { isWorking, isMonitored, writes, renewal } = await reuse(
+  const { isMonitored, writes, renewal } = await reuse(
     client,
     { name: `ending ${care.patient} ${care.team}`, mark },
     () => followState(client, read, { ...run.options, known: index.known }),
   );
-  const lastWriteMs = Math.max(0, ...writes.map(({ timeMs }) => timeMs));
-  const token = [care.untilMs, entry.facts.erasures, lastWriteMs].join();
-  if (isWorking && !isMonitored && entry.stays?.[care.team]?.token !== token) {
+  const writtenMs = lastWriteMs(writes);
+  const token = [care.untilMs, entry.facts.erasures, writtenMs].join();
+  if (writes.length > 0 && !isMonitored && entry.stays?.[care.team]?.token !== token) {
     const options = { ...run.options, known: index.known };
-    const hasLeft =
-      care.scope === 'full' &&
-      (await hasLeftAfterStay(client, care, writes, options).catch(tolerateFailure(options)));
+    const hasLeft = await checkStay(run, care, writes).catch(tolerateFailure(options));
     const stay = {
       token: hasLeft === undefined ? '' : token,
       untilMs: care.untilMs,
-      writtenMs: lastWriteMs,
+      writtenMs,
       hasLeft: hasLeft === true,
     };
     entry.stays = { ...entry.stays, [care.team]: stay };
     index.save(1);
   }
-  const isReliedOn = isWorking && renewal && (isMonitored || !entry.stays?.[care.team]?.hasLeft);
-  if (!isLastCare && !isReliedOn) return undefined;
+  const isListed = renewal && (isMonitored || writes.length === 0 || !entry.stays?.[care.team]?.hasLeft);
+  if (!isLastCare && !isListed) return undefined;
   return { subject: taskSubject(entry), entry, timeMs: care.untilMs, isLastCare, renewal };
+}
+
+/**
+ * Whether she has left after a stay. The first member to find that notes it in the roster, because colleagues who are away until
+ * the care has ended cannot open the chart any more.
+ */
+async function checkStay(run: WorkRun, care: LimitedCare, writes: readonly TeamWrite[]): Promise<boolean> {
+  const { client, index, options } = run;
+  const mark = stayMark(care, writes);
+  if ((await rosterEntryOf(run, care))?.finishedStay === mark) return true;
+  const hasLeft = await hasLeftAfterStay(client, care, writes, { ...options, known: index.known });
+  if (hasLeft) await client.roster.noteFinishedStay(fromHex(care.team), fromHex(care.patient), mark, options);
+  return hasLeft;
+}
+
+/** A later write of the team, or a new end of its care, outdates the mark. */
+const stayMark = ({ untilMs }: LimitedCare, writes: readonly TeamWrite[]): string =>
+  `${untilMs}/${lastWriteMs(writes)}`;
+
+async function rosterEntryOf(
+  { client, options }: WorkRun,
+  { team, patient }: LimitedCare,
+): Promise<PatientDetails | undefined> {
+  const [entry] =
+    (await client.roster
+      .details(fromHex(team), [fromHex(patient)], options)
+      .catch(tolerateFailure(options))) ?? [];
+  return typeof entry === 'object' ? entry : undefined;
 }
 
 /** The team's change list has stopped naming her, so each refresh proves the two entries that can close the row. */
 async function lapsedEnding(run: WorkRun, lapse: LapsedCare): Promise<Ending | undefined> {
   const { client, index } = run;
   const [patient, options] = [fromHex(lapse.patient), { ...run.options, known: new Map() }];
+  const isOwn = index.teams.some(({ id, job }) => id === lapse.team && job !== 'receptionist');
   const mark = await stateMark(client, [stateKeys.person(patient), STATE.care.key(patient)], options);
   const name = `lapse ${lapse.patient} ${lapse.team} ${lapse.untilMs}`;
   const found = await reuse(client, { name, mark }, async () => {
     const read = await followState(
       client,
       (get, block) => ({
-        isListed: (lapse.isListed ?? isAtWork(get, lapse, lapse.stayWrittenMs)) && !wasEnded(get, lapse),
+        isEnded: wasEnded(get, lapse),
+        isMonitored: isOwn && isMonitoring(get, lapse),
+        writes: readTeamWrites(get, lapse),
         auditCount: readAuditCount(get, patient),
         isLastCare: caredUntilMs(get, patient, block) === 0,
         renewal: readRenewal(get, lapse, Infinity),
       }),
       options,
     );
-    [lapse.isListed, lapse.auditCount] = [read.isListed, read.auditCount];
-    if (!read.isListed) delete lapse.names;
-    else if (personOf(lapse.names ?? {}).name === '') {
-      const [details] =
-        (await client.roster
-          .details(fromHex(lapse.team), [patient], options)
-          .catch(tolerateFailure(options))) ?? [];
-      if (typeof details === 'object') lapse.names = { rosters: { [lapse.team]: { link: '', details } } };
-    }
+    const details = isOwn && !read.isEnded ? await rosterEntryOf(run, lapse) : undefined;
+    const hasLeft = async (): Promise<boolean | undefined> =>
+      isOwn
+        ? lapse.stayWrittenMs === lastWriteMs(read.writes) ||
+          details?.finishedStay === stayMark(lapse, read.writes)
+        : await hasLeftAfterStay(client, lapse, read.writes, options).catch(tolerateFailure(options));
+    lapse.isListed = !read.isEnded && (read.isMonitored || read.writes.length === 0 || !(await hasLeft()));
+    lapse.auditCount = read.auditCount;
+    if (!lapse.isListed) delete lapse.names;
+    else if (details && personOf(lapse.names ?? {}).name === '')
+      lapse.names = { rosters: { [lapse.team]: { link: '', details } } };
     index.save(0);
-    return read;
+    const [team] = isOwn || !lapse.isListed ? [] : await client.teams.find([fromHex(lapse.team)], options);
+    return { ...read, isListed: lapse.isListed, teamName: teamNameOf(lapse.team, team) };
   });
   if (!found.isListed) return undefined;
   run.wakeAt(lapse.untilMs + LAPSE_LISTED_MS);
   const subject = { patient, person: personOf(lapse.names ?? {}), via: 'team' } as const;
-  return { subject, timeMs: lapse.untilMs, isLastCare: found.isLastCare, renewal: found.renewal };
+  const ending = { subject, timeMs: lapse.untilMs, isLastCare: found.isLastCare };
+  if (isOwn) return { ...ending, renewal: found.renewal };
+  return {
+    ...ending,
+    entry: index.find(lapse.patient),
+    otherTeam: { id: fromHex(lapse.team), name: found.teamName },
+  };
 }
 
 /** Whether somebody ended the care on purpose: by a discharge or a bar, or by closing or erasing the record. */
@@ -212,11 +251,13 @@ const APPROVERS = {
   'outside-administrator': 'an administrator of another institution',
 };
 
-function itemOf({ subject, entry, timeMs, isLastCare, renewal }: Ending, nowMs: number): WorkItem {
+function itemOf({ subject, entry, timeMs, isLastCare, renewal, otherTeam }: Ending, nowMs: number): WorkItem {
   const hasEnded = nowMs >= timeMs;
   const missing = renewal?.missingApprovals.map((one) => APPROVERS[one]) ?? [];
   const text = [
-    `${hasEnded ? 'Care has ended' : 'Care ends soon'}${isLastCare ? ', and nobody takes over' : ''}`,
+    otherTeam
+      ? `The care of ${otherTeam.name} has ended without a discharge`
+      : `${hasEnded ? 'Care has ended' : 'Care ends soon'}${isLastCare ? ', and nobody takes over' : ''}`,
     missing.length > 0 && `an extension needs the approval of ${missing.join(' and ')}`,
     renewal?.hasCard && 'scanning the card renews the care',
   ];
@@ -225,6 +266,7 @@ function itemOf({ subject, entry, timeMs, isLastCare, renewal }: Ending, nowMs: 
     toHex(subject.patient),
     timeMs,
     renewal && toHex(renewal.team),
+    otherTeam && toHex(otherTeam.id),
     hasEnded && 'ended',
   ];
   return {
@@ -238,5 +280,6 @@ function itemOf({ subject, entry, timeMs, isLastCare, renewal }: Ending, nowMs: 
     isLastCare,
     hasEnded,
     ...(renewal && { renewal }),
+    ...(otherTeam && { otherTeam }),
   };
 }

@@ -12,7 +12,7 @@ import type { CarePatient } from '../care-index.ts';
 export const LAPSE_LISTED_MS = 14 * DAY_MS;
 
 /** A team's period that has an end. Ids are hex. */
-export interface LimitedCare extends Pick<TeamPeriod, 'team' | 'scope' | 'sinceMs'> {
+export interface LimitedCare extends Pick<TeamPeriod, 'team' | 'scope' | 'sinceMs' | 'ground'> {
   readonly patient: string;
   readonly untilMs: number;
 }
@@ -30,7 +30,9 @@ export interface LapsedCare extends LimitedCare {
 /** Leaves out the home team and an emergency, neither of which can be extended. */
 export const limitedCare = (patient: string, periods: readonly TeamPeriod[]): LimitedCare[] =>
   periods.flatMap(({ team, scope, sinceMs, untilMs, ground }) =>
-    untilMs === null || ground === 'emergency' ? [] : { patient, team, scope, sinceMs, untilMs },
+    untilMs === null || ground === 'emergency'
+      ? []
+      : { patient, team, scope, sinceMs, untilMs, ...(ground && { ground }) },
   );
 
 /** The periods in a patient's stored facts that have expired since. She may have been discharged meanwhile. */
@@ -38,13 +40,17 @@ export function storedLapses(
   { id, facts, named, rosters, stays }: CarePatient,
   timeMs: number,
 ): LapsedCare[] {
-  return limitedCare(id, facts.periods)
+  return limitedCare(id, [...facts.periods, ...(facts.otherCare ?? [])])
     .filter(({ untilMs }) => untilMs <= timeMs)
     .map((care) => {
       const lapse = { ...care, auditCount: Number(facts.revision.split('/').at(-1)) };
       const stay = stays?.[care.team];
-      const stayWrittenMs = stay?.hasLeft && stay.untilMs === care.untilMs ? stay.writtenMs : 0;
-      return { ...lapse, stayWrittenMs, names: { ...(named && { named }), rosters: { ...rosters } } };
+      const isOver = stay?.hasLeft && stay.untilMs === care.untilMs;
+      return {
+        ...lapse,
+        ...(isOver && { stayWrittenMs: stay.writtenMs }),
+        names: { ...(named && { named }), rosters: { ...rosters } },
+      };
     });
 }
 

@@ -235,7 +235,8 @@ async function findOpenReferrals(search: TaskSearch, isSummary: boolean): Promis
     const versions = [...one.requests, one.answer ?? []].flat().map(({ ids }) => ids.at(-1));
     if (one.status !== 'accepted')
       versions.push(...(await findStruckLetters(chart, one.requests, found.scope, options)));
-    const mark = [one.team, one.status, one.period?.height, entry.facts.erasures, ...versions].join();
+    const opened = one.ongoing ? 'ongoing' : one.period?.height;
+    const mark = [one.team, one.status, opened, entry.facts.erasures, ...versions].join();
     const known = entry.tasks?.referrals?.find((last) => last.mark === mark && !last.isIncomplete);
     const fresh = known ? [] : await describeReferrals(client, chart, { ...found, all: [one] }, options);
     for (const referral of known ? [known] : fresh.map(storedReferral))

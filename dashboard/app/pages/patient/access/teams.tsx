@@ -97,7 +97,11 @@ function CaringTeam({ team, ...section }: SectionProps & { team: Team }) {
       <span>{textFor(section.ward, `team.ground.${ground}`)}</span>
       <span>{t('patient.sharing.since', { date: dateText(sinceMs) })}</span>
       <span>
-        {untilMs === null ? t('team.own.no-end') : t('patient.sharing.until', { date: dateText(untilMs) })}
+        {untilMs === null
+          ? t('team.own.no-end')
+          : team.isOngoing
+            ? t('team.own.ongoing')
+            : t('patient.sharing.until', { date: dateText(untilMs) })}
       </span>
     </>
   );
@@ -112,7 +116,12 @@ function CaringTeam({ team, ...section }: SectionProps & { team: Team }) {
   return (
     <AccessRow
       name={teamText(team)}
-      status={<Tag>{t(`team.scope.${scope}`)}</Tag>}
+      status={
+        <>
+          <Tag>{t(`team.scope.${scope}`)}</Tag>
+          {team.isOngoing ? <Tag>{t('team.referral.ongoing')}</Tag> : null}
+        </>
+      }
       facts={facts}
       whoCanEnd={team.whoCanEnd}
       end={end}

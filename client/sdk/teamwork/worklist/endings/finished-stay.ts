@@ -1,6 +1,6 @@
 /**
- * Decides whether a team is still at work with a patient. Most periods expire long after a stay, because an HL7 discharge
- * leaves the care open for late results, and listing them all would flood a ward.
+ * Recognises a discharge that is only in the chart. An HL7 discharge leaves the care open for late results, so that it expires
+ * long after the stay, and listing it would flood a ward.
  */
 import { DAY_MS } from '#base';
 import { equalBytes, fromHex } from '#crypto';
@@ -26,8 +26,8 @@ import type { TeamworkClient } from '../../teamwork-client.ts';
 import type { LimitedCare } from './lapsed-care.ts';
 import { skippingUnreadable } from '../../../records/store/open-record.ts';
 
-/** A team is at work if it wrote within this time of its care's end. A monthly visit then precedes the whole warning. */
-export const RECENT_WORK_MS = 42 * DAY_MS;
+/** Whatever a team writes in this first part of its care belongs to the stay, such as a late discharge letter. */
+const FIRST_WEEKS_MS = 42 * DAY_MS;
 /** How far the paperwork of an admission or a discharge may lie from the event. */
 const PAPERWORK_MS = 3 * DAY_MS;
 /** How long after a discharge an interface's writes count as late results. */
@@ -38,7 +38,7 @@ const STAY_CLASSES: readonly unknown[] = ['IMP', 'ACUTE', 'NONAC', 'EMER', 'OBSE
 const ENDED_STATUSES: readonly unknown[] = ['finished', 'cancelled'];
 
 /** A team member's newest write. */
-interface TeamWrite {
+export interface TeamWrite {
   readonly id: Uint8Array;
   readonly timeMs: number;
 }
@@ -76,12 +76,8 @@ export function hasConnectedDevice(get: Get, patient: Uint8Array): boolean {
 export const isMonitoring = (get: Get, care: LimitedCare): boolean =>
   care.scope === 'full' && hasConnectedDevice(get, fromHex(care.patient));
 
-/** Whether the team is monitoring her, or has written of late and after `afterMs`. */
-export function isAtWork(get: Get, care: LimitedCare, afterMs = 0): boolean {
-  const fromMs = Math.max(afterMs + 1, care.untilMs - RECENT_WORK_MS);
-  const hasWritten = readTeamWrites(get, care).some(({ timeMs }) => timeMs >= fromMs);
-  return isMonitoring(get, care) || hasWritten;
-}
+export const lastWriteMs = (writes: readonly TeamWrite[]): number =>
+  Math.max(0, ...writes.map(({ timeMs }) => timeMs));
 
 /**
  * Whether the team's only visits are a stay that is over, and only paperwork and late results have followed. In any doubt
@@ -93,6 +89,9 @@ export async function hasLeftAfterStay(
   writes: readonly TeamWrite[],
   options: CallOptions,
 ): Promise<boolean> {
+  // A referral that has been renewed outlasts any stay.
+  const isRenewed = care.ground === 'referral' && startOf(care) > care.sinceMs + PAPERWORK_MS;
+  if (care.scope !== 'full' || writes.length === 0 || isRenewed) return false;
   const [patient, team, sinceMs] = [fromHex(care.patient), fromHex(care.team), startOf(care)];
   const found = await client.records.search(
     {
@@ -124,7 +123,9 @@ export async function hasLeftAfterStay(
   const leftMs = Math.max(...visits.map(({ endMs }) => endMs));
   if (leftMs < sinceMs - PAPERWORK_MS || !visits.every(({ isOver }) => isOver)) return false;
   const later = writes.filter(
-    ({ timeMs }) => timeMs > leftMs + PAPERWORK_MS && !hits.some((hit) => hit.timeMs === timeMs),
+    ({ timeMs }) =>
+      timeMs > Math.max(leftMs + PAPERWORK_MS, sinceMs + FIRST_WEEKS_MS) &&
+      !hits.some((hit) => hit.timeMs === timeMs),
   );
   if (later.some(({ timeMs }) => timeMs > leftMs + LATE_RESULTS_MS)) return false;
   return await followState(
