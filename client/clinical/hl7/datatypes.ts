@@ -1,5 +1,6 @@
 /** Converts HL7 v2 data types (v2.5.1, chapter 2A) to those of FHIR R4. */
 import { sha256 } from '@noble/hashes/sha2.js';
+import { DAY_MS } from '#base';
 import { toHex, utf8 } from '#crypto';
 import {
   formatUtcOffset,
@@ -28,7 +29,8 @@ const CODE_SYSTEMS: Readonly<Record<string, string>> = {
   UCUM,
 };
 
-const TIME = /^(\d{4})(\d\d)?(\d\d)?(\d\d)?(\d\d)?(?:(\d\d)(\.\d{1,6})?)?([+-]\d\d[0-5]\d)?$/;
+/** Some senders leave out the point before the fraction of a second. */
+const TIME = /^(\d{4})(\d\d)?(\d\d)?(\d\d)?(\d\d)?(?:(\d\d)(?:\.?(\d{1,6}))?)?([+-]\d\d[0-5]\d)?$/;
 
 /** Derives a deterministic id from the parts, so that applying a message twice is idempotent. */
 export const derivedId = (...parts: readonly unknown[]): string =>
@@ -82,12 +84,13 @@ export function dateTime(
   // Zeros are a common way to say "no date".
   if (/^0*$/.test(text)) return undefined;
   const place = `${segment?.name}-${position}`;
-  const [, year, month, day, hour, minute = '00', second = '00', fraction = '', offset] =
-    TIME.exec(text) ?? [];
-  const local = `${year}-${month ?? '01'}-${day ?? '01'}T${hour ?? '00'}:${minute}:${second}`;
-  const localMs = Date.parse(`${local}Z`);
+  const [, year, month, day, hour, minute = '00', second = '00', fraction, offset] = TIME.exec(text) ?? [];
+  // 2400 is the midnight that ends the day.
+  const endsDay = `${hour}${minute}${second}` === '240000';
+  const written = `${year}-${month ?? '01'}-${day ?? '01'}T${endsDay ? '00' : (hour ?? '00')}:${minute}:${second}`;
+  const writtenMs = Date.parse(`${written}Z`);
   const isReal =
-    Number(year) >= 1800 && !Number.isNaN(localMs) && new Date(localMs).toISOString().startsWith(local);
+    Number(year) >= 1800 && !Number.isNaN(writtenMs) && new Date(writtenMs).toISOString().startsWith(written);
   if (!isReal || (offset !== undefined && offsetOf(text) === undefined)) {
     problems.add(`${place} is not a valid time`);
     return undefined;
@@ -95,7 +98,9 @@ export function dateTime(
   if (hour === undefined) return [year, month, day].filter(Boolean).join('-');
   const applied = offsetOf(text) ?? zone;
   if (applied === undefined) throw new Hl7Error('zone-missing', `${place} has no time zone`);
-  return local + fraction + formatUtcOffset(utcOffsetsAtLocalTime(applied, localMs)[0]);
+  const localMs = writtenMs + (endsDay ? DAY_MS : 0);
+  const local = new Date(localMs).toISOString().slice(0, 19) + (fraction === undefined ? '' : `.${fraction}`);
+  return local + formatUtcOffset(utcOffsetsAtLocalTime(applied, localMs)[0]);
 }
 
 /** Returns the time only if it includes a time of day, as FHIR's `instant` requires. */

@@ -66,7 +66,9 @@ const textOfHead = (head: Uint8Array): string =>
     .trimStart();
 
 /** Names of the first entries in Office archives. An ordinary archive may contain such files further on. */
-const OFFICE_FIRST = /^(?:\[Content_Types\]\.xml|(?:_rels|docProps|customXml|xl|word|ppt)\/)/;
+const OFFICE_FIRST = /^(?:\[Content_Types\]\.xml|(?:_rels|docProps|customXml|xl)\/)/;
+/** A part of a Word or PowerPoint file. A folder of letters may be named `word` too. */
+const DOCUMENT_PART = /^(?:word|ppt)\/(?:_rels\/|media\/image\d|[\w/]+\.xml)/;
 const IWORK_FIRST = /^(?:(?:Index|Data|Metadata)\/|preview)/;
 
 /**
@@ -83,7 +85,8 @@ function kindOfArchive(head: Uint8Array): DetectedFormat {
   const names = entries.map((entry) => entry.slice(26, 200));
   const [first = ''] = names;
   let is: string | undefined;
-  if (OFFICE_FIRST.test(first)) {
+  const isDocument = /^(?:word|ppt)\//.test(first) && names.some((name) => DOCUMENT_PART.test(name));
+  if (OFFICE_FIRST.test(first) || isDocument) {
     // A workbook's parts need not be in xl/.
     if (!names.some((name) => /^(?:word|ppt)\//.test(name))) return 'xlsx';
     is = 'a Word or PowerPoint file';

@@ -149,6 +149,7 @@ export function displayedPassages(resource: Resource, context: RecordContext): P
     performerOf(resource, context),
     claimedAuthorOf(resource)?.name ?? '',
     textOf(at(resource, 'referenceRange', 'text')) ?? '',
+    textOf(resource['lotNumber']) ?? '',
   ];
   const typeName = resourceTypeText(resource);
   return [

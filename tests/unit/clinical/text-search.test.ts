@@ -196,3 +196,8 @@ describe('the sentence of a match', () => {
     ).toHaveLength(1);
   });
 });
+
+it("finds a vaccine by its lot's number", () => {
+  const dose = { resourceType: 'Immunization', vaccineCode: { text: 'MMR' }, lotNumber: 'EK4244' };
+  expect(shown(dose, 'ek4244')).toEqual(['*EK4244*']);
+});

@@ -62,7 +62,7 @@ function rankedReactions(
         substance: hasSeveral ? substances[i] : '',
         text: joinPhrases([
           names,
-          word === undefined ? '' : keyedPhrase(word as 'mild'),
+          word === undefined ? conceptName(reaction['severity'], language) : keyedPhrase(word as 'mild'),
           ...notSaidIn(names, [notesPhrase(reaction['note'])]),
         ]),
       };
@@ -109,8 +109,12 @@ export function allergySubstance(allergy: JsonObject, language: string): Phrase 
 
 /** "Unconfirmed", or the source's own words for a verification status that we do not know. */
 export function allergyDoubt(allergy: JsonObject, language: string): Phrase {
-  const { code, unknown } = allergyStanding(allergy, language).verification;
-  return ['unconfirmed', 'presumed'].includes(code) ? keyedPhrase('unconfirmed') : unknown;
+  const { verification, course } = allergyStanding(allergy, language);
+  // R4 does not allow this clinical status, so the allergy stays current, with the sender's words.
+  if (course.code === 'entered-in-error') return keyedPhrase('entered-in-error');
+  return ['unconfirmed', 'presumed'].includes(verification.code)
+    ? keyedPhrase('unconfirmed')
+    : verification.unknown;
 }
 
 export const allergyRule: DisplayRule = (allergy, context) => {

@@ -15,7 +15,7 @@ const PAGE_LENGTH_MAX = 200_000;
 const READING_MS_MAX = 20_000;
 /** Matches auto-generated titles: a file name or a placeholder. */
 const GENERATED_TITLE =
-  /^(?:untitled|unknown|about:blank)$|^Microsoft \w+ - |\.(?:docx?|rtf|odt|pdf|xlsx?|html?|tmp|txt)$/i;
+  /^(?:untitled|unknown|about:blank|\(anonymous\))$|^Microsoft \w+ - |\.(?:docx?|rtf|odt|pdf|xlsx?|html?|tmp|txt)$/i;
 
 /**
  * The fraction of a page that pictures may cover before they count as content. A logo or a signature stays

@@ -10,6 +10,10 @@ function isDeletion(entry: JsonObject): boolean {
   return method === 'DELETE' || /^410\b/.test(status) || (method === undefined && /^204\b/.test(status));
 }
 
+/** Whether a batch has an error in place of the records that were asked for. */
+const hasFailed = (entry: JsonObject): boolean =>
+  entry['resource'] === undefined && /^(?!410)[45]\d\d\b/.test(textOf(at(entry, 'response', 'status')) ?? '');
+
 /** A reference in the query is a condition, and not the target. */
 const keyInUrl = (url: unknown): string | undefined =>
   /[A-Z][A-Za-z]+\/[A-Za-z0-9.-]{1,64}(?=$|\/_history)/.exec(textOf(url)?.split('?')[0] ?? '')?.[0];
@@ -86,7 +90,7 @@ function newestOf(entries: readonly JsonObject[], server: string | undefined): M
  */
 export function bundleEntryRejections(bundle: JsonObject): (RejectCode | undefined)[] {
   const list = Array.isArray(bundle['entry']) ? bundle['entry'] : [];
-  const entries = list.filter(isObject).filter((entry) => !isUnapplied(entry));
+  const entries = list.filter(isObject).filter((entry) => !isUnapplied(entry) && !hasFailed(entry));
   // A transaction can also contain deletions.
   const hasVersions =
     bundle['type'] === 'history' ||
@@ -100,6 +104,7 @@ export function bundleEntryRejections(bundle: JsonObject): (RejectCode | undefin
   return list.map((entry: unknown) => {
     if (!isObject(entry)) return undefined;
     if (textOf(at(entry, 'search', 'mode')) === 'outcome') return 'server-remark';
+    if (hasFailed(entry)) return 'request-failed';
     if (isUnapplied(entry)) return 'change-unapplied';
     if (newest === undefined) return undefined;
     const last = newest.get(identityOf(entry, server) ?? '');

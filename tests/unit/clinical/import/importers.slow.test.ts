@@ -403,6 +403,18 @@ describe('the standing of a Bundle entry', () => {
     expect(await codeOf(items)).toBe('breaks-off');
   });
 
+  it('is not deleted by a request that failed, which is reported', async () => {
+    const entry = [
+      { request: { method: 'DELETE', url }, response: { status: '403 Forbidden' } },
+      { resource },
+    ];
+    const bundle = { resourceType: 'Bundle', type: 'batch-response', entry };
+    expect(said(await all(importBundle([utf8(JSON.stringify(bundle))])))).toEqual([
+      [1, 'request-failed'],
+      [1, 'record'],
+    ]);
+  });
+
   it('is reported if it is a conditional deletion, and deletes nothing that its condition names', async () => {
     const request = { method: 'DELETE', url: `MedicationAdministration?request=${url}` };
     const bundle = { resourceType: 'Bundle', type: 'transaction', entry: [{ request }, { resource }] };

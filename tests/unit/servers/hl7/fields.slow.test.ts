@@ -426,3 +426,11 @@ it.each([
     test ? new RegExp(`as if it were .*${test}`, 'i') : /^(?!.*critical)/,
   );
 });
+
+it.each([
+  ['202612312400+0100', '2027-01-01T00:00:00+01:00'],
+  ['2026030108153012+0100', '2026-03-01T08:15:30.12+01:00'],
+  ['20260301081530.5+0100', '2026-03-01T08:15:30.5+01:00'],
+])('dates a result of %s', (sent, stored) => {
+  expect(each(filed(oru(obr({ 7: sent }), obx({ 14: sent }))), 'effectiveDateTime')).toEqual([stored]);
+});
