@@ -1,4 +1,4 @@
-/** The allowed exceptions to the rule. docs/reference/ROUTES.md states each `reason`, which a test checks. */
+/** The allowed exceptions to the rule. The manual states each `reason`, which a test checks. */
 import type { Fault } from './judge.ts';
 import type { Model } from './model.ts';
 import type { PlaceName } from './places.ts';
