@@ -1,6 +1,6 @@
 /** A FHIR R4 server for the records of one account. It is an ordinary client of the network. */
 export { AccessScopes } from './auth/access.ts';
-export type { ChartContents, FhirAccount, TeamPatients } from './account/account.ts';
+export type { FhirAccount, TeamPatients } from './account/account.ts';
 export { PersonAccount } from './account/person-account.ts';
 export { TeamAccount } from './institution/team-account.ts';
 export { ENROLLED_SCOPES, EnrolledAccount } from './account/enrolled-account.ts';
@@ -28,7 +28,7 @@ export { PatientNumbers } from './account/patient-matching.ts';
 export { MetricsServer, type Metric, type Monitored } from './metrics-server.ts';
 export { ATOMIC_RESOURCES_MAX } from './write/atomicity.ts';
 export { isReceptionistLogin } from './auth/receptionists.ts';
-export type { ChartPart, ChartView } from './account/chart-cache.ts';
+export type { ChartNeed, ChartView } from './account/chart-cache.ts';
 export { isMaintainedHere } from './account/resource-view.ts';
 export { editIn } from './write/clinician-edits.ts';
 export { TERMS } from './institution/terms.ts';

@@ -1,10 +1,13 @@
 import { at, textOf, type Resource } from '#client/clinical';
 import type { CallOptions, StoredFile } from '#client/sdk';
 import type { AccessScopes } from './auth/access.ts';
-import type { ChartPart } from './account/chart-cache.ts';
+import type { ChartNeed } from './account/chart-cache.ts';
 
 /** The caller's access and call options. */
-export type FhirCaller = CallOptions & Pick<FhirRequest, 'access' | 'part'>;
+export interface FhirCaller extends CallOptions, Pick<FhirRequest, 'access'> {
+  /** If given, an account may open only a part of each record. */
+  readonly need?: ChartNeed | undefined;
+}
 
 /** A request as the router receives it, independent of the transport. */
 export interface FhirRequest {
@@ -13,8 +16,6 @@ export interface FhirRequest {
   readonly path: string;
   readonly query: URLSearchParams;
   readonly body: Uint8Array;
-  /** Set by the HL7 feed, once it has checked that its write needs no other part of this patient's record. */
-  readonly part?: ChartPart | undefined;
   /**
    * The server's base URL for this caller, used for links in the response. It can contain the caller's token.
    */

@@ -186,8 +186,10 @@ export class FhirRouter {
       throw fhirError(400, 'invalid', '$process-message requires a Bundle of type message', 'Bundle.type');
     const reading = this.#context(request);
     const entries = parseEntries(reading, withMessagePatient(sent));
-    const run = (context: BundleContext): Promise<object[]> =>
-      (type === 'batch' ? runBatch : runTransaction)(context, entries);
+    const run = async (context: BundleContext): Promise<object[]> => {
+      await context.records.expect(entries.map(({ value }) => value));
+      return await (type === 'batch' ? runBatch : runTransaction)(context, entries);
+    };
     const isAlone = type === 'batch' || entries.some(isReadEntry);
     const entry = await (entries.every(isReadEntry) ? run(reading) : this.#inTurn(request, run, { isAlone }));
     return {

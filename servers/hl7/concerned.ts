@@ -1,27 +1,18 @@
 /**
- * Opens the part of a chart that some messages concern. A new order needs only the patient's details. The part
- * grows until the index confirms that it holds whatever the conversion has asked for.
+ * Plans some messages on the part of a chart that they concern. A new order needs only the patient's details. The
+ * part grows until it holds whatever the conversion has asked for.
  */
 import {
   isHl7Original,
   isListEntry,
   objectsOf,
-  referencesIn,
   textOf,
   withoutDescription,
   type JsonObject,
   type Resource,
 } from '#client/clinical';
 import { ChartDraft, type PatientMessage } from '#client/clinical/hl7';
-import {
-  editIn,
-  isMaintainedHere,
-  RecordSet,
-  TERMS,
-  type ChartContents,
-  type ChartPart,
-  type ChartView,
-} from '#servers/fhir';
+import { editIn, isMaintainedHere, RecordSet, TERMS, type ChartNeed, type ChartView } from '#servers/fhir';
 import { readMergedRecords } from '#client/sdk';
 import { Hold } from './hold.ts';
 
@@ -31,13 +22,10 @@ import { Hold } from './hold.ts';
  */
 const ORDER_TYPES: ReadonlySet<string> = new Set(['DiagnosticReport', 'Observation']);
 
-export interface OpenedChart {
-  readonly stored: ReadonlyMap<string, Resource>;
-  /** Undefined if the whole chart was opened. */
-  readonly part: ChartPart | undefined;
-}
+/** A patient's resources by `Type/id`. */
+export type StoredChart = ReadonlyMap<string, Resource>;
 
-export type DraftOn = (resources: ReadonlyMap<string, Resource>) => ChartDraft;
+export type DraftOn = (resources: StoredChart) => ChartDraft;
 
 /**
  * @param plan computes the changes through drafts, and is repeated whenever the part grows
@@ -47,46 +35,39 @@ export async function planOnChart<T>(
   { repository, caller }: RecordSet,
   patient: string,
   messages: readonly PatientMessage[],
-  plan: (stored: OpenedChart['stored'], draftOn: DraftOn) => T,
-): Promise<OpenedChart & { readonly planned: T }> {
-  const { account } = repository;
-  const [contents, merged] = await Promise.all([
-    account.directory?.contents(patient),
-    readMergedRecords(account.clientFor(patient), patient, caller.signal ? { signal: caller.signal } : {}),
+  plan: (stored: StoredChart, draftOn: DraftOn) => T,
+): Promise<{ readonly stored: StoredChart; readonly planned: T }> {
+  const records = new RecordSet(repository, caller);
+  const numbers = new Set(messages.flatMap(orderNumbers));
+  const terms = [...numbers].map((one) => TERMS.identifier('DiagnosticReport', undefined, one));
+  const [first, merged] = await Promise.all([
+    // The index does not know containers.
+    records.chart(patient, messages.some(revisesByContainer) ? undefined : { terms }),
+    readMergedRecords(
+      repository.account.clientFor(patient),
+      patient,
+      caller.signal ? { signal: caller.signal } : {},
+    ),
   ]);
   const duplicates = merged.map((id) => `Patient/${id}`);
-  const numbers = new Set(messages.flatMap(orderNumbers));
-  const isKnown = [...numbers].some((one) =>
-    contents?.has(TERMS.identifier('DiagnosticReport', undefined, one)),
-  );
-  let part: ChartPart | undefined = contents && {
-    patient,
-    afterHeight: contents.height,
-    types: isKnown ? ['DiagnosticReport'] : [],
-  };
-  // The index does not know containers.
-  if (messages.some(revisesByContainer)) part = undefined;
-  for (;;) {
-    const records = new RecordSet(repository, { ...caller, part });
-    const chart = await records.chart(patient);
+  for (let chart = first; ;) {
     // Without the earlier versions, a late result could replace its own correction.
     if (!chart?.isComplete && !chart?.lacksOnlyReadings) throw new Hold('record-incomplete');
     const stored = new Map(
       [...chart.byKey].map(([key, { resource }]) => [key, withoutDescription(resource)]),
     );
+    const opened = chart;
     const drafts: WatchedDraft[] = [];
     const draftOn: DraftOn = (resources) => {
       const draft = new WatchedDraft(`Patient/${patient}`, resources, duplicates);
-      draft.editOf = (key) => editOf(records, chart, key);
+      draft.editOf = (key) => editOf(records, opened, key);
       drafts.push(draft);
       return draft;
     };
     const planned = Promise.resolve().then(() => plan(stored, draftOn));
     await planned.catch(() => undefined);
-    const needed: ChartPart | undefined =
-      part && contents && widen(part, chart, contents, { numbers, drafts });
-    if (needed === part) return { stored, part, planned: await planned };
-    part = needed;
+    chart = await records.chart(patient, needOf(opened, numbers, drafts));
+    if (chart === opened) return { stored, planned: await planned };
   }
 }
 
@@ -118,53 +99,40 @@ class WatchedDraft extends ChartDraft {
     return super.get(key);
   }
 
+  override before(key: string): Resource | undefined {
+    this.askedKeys.add(key);
+    return super.before(key);
+  }
+
   override stored(type: string): Resource[] {
     this.askedTypes.add(type);
     return super.stored(type);
   }
 }
 
-/** Returns `part` itself if it is sufficient, and undefined if only the whole chart is. */
-function widen(
-  part: ChartPart,
+/** What the conversion may have missed in this part. Undefined if only the whole chart can tell. */
+function needOf(
   { byKey }: ChartView,
-  contents: ChartContents,
-  { numbers, drafts }: { numbers: ReadonlySet<string>; drafts: readonly WatchedDraft[] },
-): ChartPart | undefined {
+  numbers: ReadonlySet<string>,
+  drafts: readonly WatchedDraft[],
+): ChartNeed | undefined {
   const reports = [...byKey.values()].filter(
     ({ resource }) =>
       resource.resourceType === 'DiagnosticReport' &&
       valuesOf(objectsOf(resource['identifier'])).some((one) => numbers.has(one)),
   );
-  // The links of an imported resource can be resolved only in the whole chart.
+  // An import may have stored a report long after its results.
   if (!reports.every(isMaintainedHere)) return undefined;
   const afterHeight = reports
     .flatMap(({ kept }) => kept.versions)
-    .reduce((min, { hit }) => Math.min(min, ((hit?.refiled ?? hit)?.height ?? 0) - 1), part.afterHeight);
-  if (afterHeight < part.afterHeight) return { ...part, afterHeight };
-
-  const changes = new Map(drafts.flatMap((draft) => [...draft.changes]));
-  const asked = [
-    ...drafts.flatMap(({ askedKeys }) => [...askedKeys]),
-    ...[...changes].flatMap(([key, resource]) => [key, ...referencesIn(resource)]),
-  ];
-  const listed = new Set([
-    ...part.types,
-    ...drafts.flatMap(({ askedTypes }) => [...askedTypes].filter((type) => !ORDER_TYPES.has(type))),
-  ]);
-  const missing = [
-    ...asked.filter((key) => !byKey.has(key) && contents.has(TERMS.key(key))),
-    ...contents.keysOf(listed).filter((key) => !byKey.has(key)),
-  ];
-  if (missing.length > 0) {
-    const types = [...new Set([...part.types, ...missing.map((key) => key.slice(0, key.indexOf('/')))])];
-    return types.length > part.types.length ? { ...part, types } : undefined;
-  }
-  const isSelfContained = [...changes.keys()].every((key) => {
-    const view = byKey.get(key);
-    return view ? isMaintainedHere(view) : !contents.has(TERMS.reference(key));
-  });
-  return isSelfContained ? part : undefined;
+    .reduce((min, { hit }) => Math.min(min, ((hit?.refiled ?? hit)?.height ?? 0) - 1), Infinity);
+  const keys = new Set(drafts.flatMap(({ askedKeys, changes }) => [...askedKeys, ...changes.keys()]));
+  const types = new Set(drafts.flatMap(({ askedTypes }) => [...askedTypes]));
+  return {
+    afterHeight,
+    terms: [...keys].map(TERMS.key),
+    searches: [...types].flatMap((type) => (ORDER_TYPES.has(type) ? [] : { type, filters: [] })),
+  };
 }
 
 const revisesByContainer = ({ orders }: PatientMessage): boolean =>

@@ -29,7 +29,7 @@ import {
   type FhirRouter,
 } from '#servers/fhir';
 import { mayBeSame, type Census } from './census.ts';
-import { planOnChart, type DraftOn, type OpenedChart } from './concerned.ts';
+import { planOnChart, type DraftOn, type StoredChart } from './concerned.ts';
 import type { Hl7FeedInit } from './feed-init.ts';
 import { Hold } from './hold.ts';
 import { withPriorNumbers } from './triage.ts';
@@ -67,17 +67,17 @@ export class Filing {
    * @throws Hold or Hl7Conflict for the first message; FhirError, ClientError
    */
   async write(patient: string, messages: readonly PatientMessage[], decision?: Decision): Promise<number> {
-    const { planned, ...chart } = await planOnChart(this.records, patient, messages, (stored, draftOn) =>
-      this.#plan(patient, messages, { stored, draftOn }, decision),
+    const { planned, stored } = await planOnChart(this.records, patient, messages, (resources, draftOn) =>
+      this.#plan(patient, messages, { stored: resources, draftOn }, decision),
     );
-    await this.#commit(planned.changes, chart);
+    await this.#commit(planned.changes, stored);
     return planned.count;
   }
 
   #plan(
     patient: string,
     messages: readonly PatientMessage[],
-    { stored, draftOn }: { stored: OpenedChart['stored']; draftOn: DraftOn },
+    { stored, draftOn }: { stored: StoredChart; draftOn: DraftOn },
     decision: Decision | undefined,
   ): { changes: Map<string, Resource>; count: number } {
     const resources = new Map(stored);
@@ -112,10 +112,10 @@ export class Filing {
    * @throws Hold if the details differ, or a number belongs to another patient; FhirError, ClientError
    */
   async addNumbers(patient: string, sent: JsonObject): Promise<void> {
-    const { planned, ...chart } = await planOnChart(this.records, patient, [], (stored, draftOn) =>
-      this.#planNumbers(patient, draftOn(stored), sent),
+    const { planned, stored } = await planOnChart(this.records, patient, [], (resources, draftOn) =>
+      this.#planNumbers(patient, draftOn(resources), sent),
     );
-    await this.#commit(planned, chart);
+    await this.#commit(planned, stored);
   }
 
   #planNumbers(patient: string, draft: ChartDraft, sent: JsonObject): Map<string, Resource> {
@@ -132,7 +132,7 @@ export class Filing {
     return draft.changes;
   }
 
-  async #commit(changes: ReadonlyMap<string, Resource>, { stored, part }: OpenedChart): Promise<void> {
+  async #commit(changes: ReadonlyMap<string, Resource>, stored: StoredChart): Promise<void> {
     const entry = [...changes].map(([url, resource]) => {
       const version = textOf(at(stored.get(url), 'meta', 'versionId'));
       const condition = version === undefined ? { ifNoneMatch: '*' } : { ifMatch: `W/"${version}"` };
@@ -141,7 +141,6 @@ export class Filing {
     if (entry.length > 0)
       await this.#router.answer({
         ...this.#caller,
-        part,
         method: 'POST',
         path: '',
         query: new URLSearchParams(),

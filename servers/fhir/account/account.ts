@@ -84,16 +84,6 @@ export interface TeamPatients {
   readonly patients: readonly { readonly patient: string; readonly sinceMs: number }[];
 }
 
-/** The index's knowledge of one record. */
-export interface ChartContents {
-  /** Everything anchored up to this block is indexed. */
-  readonly height: number;
-  /** Whether the record has one of the `TERMS`. */
-  has(term: string): boolean;
-  /** The `Type/id` of the patient's current resources of these types. */
-  keysOf(types: ReadonlySet<string>): string[];
-}
-
 /** Finds an institution's patients without opening their records. */
 export interface PatientDirectory {
   /** Catches up with the ledger. Results are at least as recent as the last call. */
@@ -101,10 +91,15 @@ export interface PatientDirectory {
   serves(patient: string, caller: FhirCaller): Promise<boolean>;
   /** The part of the patient's record that the caller's teams may see, if any. */
   scopeOf(patient: string, caller: FhirCaller): Scope | undefined;
-  /** The patients, visible or not, whose records have any of these `TERMS`. */
+  /** Waits until every record is indexed. */
+  settle(): Promise<void>;
+  /**
+   * The patients, visible or not, whose records have any of these `TERMS`. Of a long record that is still being indexed,
+   * only the patient's details and this server's latest writes count.
+   */
   holders(terms: readonly string[]): Promise<string[]>;
-  /** Undefined unless the whole record is indexed. */
-  contents(patient: string): Promise<ChartContents | undefined>;
+  /** The details of every patient in care, even if the rest of her record is still being indexed. */
+  people(): Promise<ChartViews>;
   /** Filters these patients to those whose record outline passes the test. */
   narrow(patients: readonly string[], test: (outline: Outline) => boolean): Promise<string[]>;
   /**

@@ -1,5 +1,16 @@
 import { fromHex, toHex } from '#crypto';
-import { isNeverPersonal, isSharedType, parseReference, referencesIn } from '#client/clinical';
+import {
+  isNeverPersonal,
+  isObject,
+  isShared,
+  isSharedType,
+  parseReference,
+  referencesIn,
+  subjectReferences,
+  textOf,
+  type Resource,
+} from '#client/clinical';
+import { mapConcurrently } from '#client/sdk';
 import { AccessScopes } from '../auth/access.ts';
 import { fhirError, notFound } from '../fhir-error.ts';
 import type { FhirCaller, FhirRequest } from '../request-response.ts';
@@ -7,13 +18,14 @@ import type { FhirSearchFilter, FhirSearchQuery } from '../search/query-parser.t
 import { findCandidates } from '../institution/candidates.ts';
 import { historyTest } from '../institution/outline.ts';
 import { findMatches } from '../search/search.ts';
-import { filterTerms, TERMS } from '../institution/terms.ts';
+import { contentTerms, filterTerms, isPatientTerm, TERMS } from '../institution/terms.ts';
 import type { FhirAccount, OnChartFailure, PatientDirectory, TeamPatients } from './account.ts';
 import {
   EMPTY_CHART,
   filterChartView,
   indexResources,
   withinCategories,
+  type ChartNeed,
   type ChartScope,
   type ChartView,
   type ChartViews,
@@ -73,8 +85,8 @@ interface Lookups {
 }
 
 /**
- * A per-request view of the patients' records. Each record is loaded at most once, and loading writes no
- * audit line.
+ * A per-request view of the patients' records. Each record is listed at most once, and loading writes no
+ * audit line. A caller that names its need may get only a part of a record, which grows with later needs.
  */
 export class RecordSet {
   readonly repository: FhirRepository;
@@ -83,6 +95,10 @@ export class RecordSet {
   readonly turn: WriteTurn | undefined;
   readonly #loaded = { person: new Map<string, ChartView>(), all: new Map<string, ChartView>() };
   #followed: Promise<void> | undefined;
+  /** The terms that the request is expected to look up. */
+  #expected: readonly string[] = [];
+  /** Whether the request names all its patients, so that it need not wait for the indexing of others. */
+  #isConfined = false;
 
   constructor(repository: FhirRepository, caller: RecordSet['caller'], turn?: WriteTurn) {
     this.turn = turn;
@@ -94,6 +110,41 @@ export class RecordSet {
   async patients(): Promise<readonly string[]> {
     await this.#directory();
     return await this.repository.account.patients(this.caller);
+  }
+
+  /** The details of the patients whom the account serves. */
+  async census(): Promise<ChartViews> {
+    return (
+      (await (await this.#directory())?.people()) ?? (await this.charts(await this.patients(), 'person'))
+    );
+  }
+
+  /** Tells what a write has sent, before it is checked, so that its parts are opened in one step. */
+  async expect(sent: readonly unknown[]): Promise<void> {
+    if (!this.isInstitution) return;
+    const resources = sent.filter((one): one is Resource => isObject(one) && !!textOf(one['resourceType']));
+    const ownKeyOf = ({ resourceType, id }: Resource): string => `${resourceType}/${textOf(id)}`;
+    const keyOf = (reference: string): string => parseReference(this.relative(reference)).key;
+    this.#expected = resources.flatMap((one) => [
+      ...[ownKeyOf(one), ...referencesIn(one).map(keyOf)].map(TERMS.key),
+      ...contentTerms(one),
+    ]);
+    const named = resources
+      .filter((one) => !isShared(one))
+      .map((one) =>
+        one.resourceType === 'Patient'
+          ? [ownKeyOf(one)]
+          : subjectReferences(one).map(({ reference }) => keyOf(textOf(reference) ?? '')),
+      );
+    if (resources.length < sent.length || named.length === 0 || named.some(({ length }) => length === 0))
+      return;
+    for (const key of new Set(named.flat())) {
+      // The write itself reports an ambiguous alias, or an outage.
+      const id =
+        key.startsWith('Patient/') && (await this.patientId(key.slice('Patient/'.length)).catch(() => ''));
+      if (!id) return;
+    }
+    this.#isConfined = true;
   }
 
   /** The visible patients whose records or care may have changed at this ledger time or later. */
@@ -121,8 +172,13 @@ export class RecordSet {
    * The patients whose records may have one of these `TERMS`, or all patients if there is no index. It
    * includes patients hidden from the caller, because ids and numbers must be unique across all patients.
    */
-  async holders(terms: readonly string[]): Promise<readonly string[]> {
+  async holders(terms: readonly string[], { isOneEnough = false } = {}): Promise<readonly string[]> {
     const directory = await this.#directory();
+    const isQuick =
+      this.#isConfined ||
+      terms.every(isPatientTerm) ||
+      (isOneEnough && (await directory?.holders(terms))?.length);
+    if (!isQuick) await directory?.settle();
     const patients = await (directory?.holders(terms) ??
       this.repository.account.patients({ ...this.caller, access: AccessScopes.whole }));
     this.turn?.read([...terms, ...patients]);
@@ -168,20 +224,38 @@ export class RecordSet {
 
   async charts(
     patients: readonly string[],
-    scope: ChartScope = 'all',
+    wanted: ChartScope | ChartNeed = 'all',
     onFailure?: OnChartFailure,
   ): Promise<ChartViews> {
     const { account, shared } = this.repository;
     this.turn?.read(patients);
+    const scope = wanted === 'person' ? wanted : 'all';
+    const need = typeof wanted === 'string' ? undefined : wanted;
     const loaded = this.#loaded[scope];
-    const isLoaded = (patient: string): boolean =>
-      loaded.has(patient) && (onFailure !== undefined || loaded.get(patient)?.unavailable === undefined);
-    const missing = patients.filter((patient) => LEDGER_ID.test(patient) && !isLoaded(patient));
-    for (const [patient, chart] of await account.views(missing, scope, this.caller, onFailure))
-      loaded.set(patient, chart);
+    const found = new Map<string, ChartView>();
+    const missing: string[] = [];
+    await mapConcurrently(patients, async (patient) => {
+      const chart = patient === NO_PATIENT ? shared?.chart : loaded.get(patient);
+      if (chart === undefined || (chart.unavailable && !onFailure)) {
+        if (LEDGER_ID.test(patient)) missing.push(patient);
+        return;
+      }
+      const options = { ...this.caller, reports: 'on-disclosure', isTolerant: !!onFailure } as const;
+      const wider = chart.widen ? await chart.widen(need ?? 'all', options).catch(onFailure) : chart;
+      if (wider) found.set(patient, wider);
+      if (wider && wider !== chart) loaded.set(patient, wider);
+    });
+    const first = need && { ...need, terms: [...(need.terms ?? []), ...this.#expected] };
+    for (const [patient, chart] of await account.views(
+      missing,
+      scope,
+      { ...this.caller, need: first },
+      onFailure,
+    ))
+      for (const map of [loaded, found]) map.set(patient, chart);
     return new Map(
       patients.flatMap((patient) => {
-        const chart = patient === NO_PATIENT ? shared?.chart : loaded.get(patient);
+        const chart = found.get(patient);
         return chart === undefined ? [] : [[patient, withinCategories(chart, this.caller.access)] as const];
       }),
     );
@@ -192,7 +266,7 @@ export class RecordSet {
    * incomplete, and an unavailable entry is left out. Never decide a write from it, because a missing record may hold the match.
    * @throws the first failure if no record loads
    */
-  async listed(patients: readonly string[], scope?: ChartScope): Promise<ChartViews> {
+  async listed(patients: readonly string[], scope?: ChartScope | ChartNeed): Promise<ChartViews> {
     const failures: unknown[] = [];
     const charts = await this.charts(patients, scope, (error) => void failures.push(error));
     if (failures.length === 0) return charts;
@@ -202,8 +276,8 @@ export class RecordSet {
     return new Map([...charts, ...failed.map((patient) => [patient, EMPTY_CHART] as const)]);
   }
 
-  async chart(patient: string): Promise<ChartView | undefined> {
-    return (await this.charts([patient])).get(patient);
+  async chart(patient: string, need?: ChartNeed): Promise<ChartView | undefined> {
+    return (await this.charts([patient], need)).get(patient);
   }
 
   /** The part of these records that the caller may list. */
@@ -292,7 +366,7 @@ export class RecordSet {
   async find(type: string, id: string, load: Loading = 'charts'): Promise<ResourceView | undefined> {
     const patient = type === 'Patient' ? await this.patientId(id) : undefined;
     if (patient !== undefined)
-      return (await this[load]([patient])).get(patient)?.byKey.get(`Patient/${patient}`);
+      return (await this[load]([patient], {})).get(patient)?.byKey.get(`Patient/${patient}`);
     const key = `${type}/${id}`;
     const [original] =
       this.isInstitution && this.isVisible(NO_PATIENT) ? await this.copies(key, [NO_PATIENT]) : [];
@@ -309,7 +383,7 @@ export class RecordSet {
     const erasedBy = entry?.erasedHeight === null ? undefined : owner;
     const among =
       entry === undefined || isSharedType(type)
-        ? [...(await this.holders([TERMS.key(key)])), NO_PATIENT]
+        ? [...(await this.holders([TERMS.key(key)], { isOneEnough: true })), NO_PATIENT]
         : [owner ?? []].flat();
     const copies = await this.copies(
       key,
@@ -358,7 +432,10 @@ export class RecordSet {
    * cannot see.
    */
   async copies(key: string, among?: readonly string[], load: Loading = 'charts'): Promise<ResourceView[]> {
-    const charts = await this[load](among ?? [...(await this.holders([TERMS.key(key)])), NO_PATIENT]);
+    const charts = await this[load](
+      among ?? [...(await this.holders([TERMS.key(key)])), NO_PATIENT],
+      needOf([key]),
+    );
     return [...charts.values()].flatMap(({ byKey }) => byKey.get(key) ?? []);
   }
 
@@ -412,7 +489,7 @@ export class RecordSet {
     const hasStore = this.#listsFromStore(type) && this.isVisible(NO_PATIENT);
     const scope = type === 'Patient' && !isLinked ? 'person' : 'all';
     const patients = named ?? [...(await this.#searched(query, scope)), ...(hasStore ? [NO_PATIENT] : [])];
-    const charts = await this[load](patients, scope);
+    const charts = await this[load](patients, scope === 'person' || isLinked ? scope : { searches: [query] });
     if (!isLinked || (named === undefined && !this.isInstitution)) return { query, charts };
     // A chain or an include can lead to another patient, such as the subscriber of a policy.
     const sources = [
@@ -550,6 +627,9 @@ export class RecordSet {
     return relative && { id, patient: relative.patient };
   }
 }
+
+/** The need for the resources with these keys, as they are served or stored. */
+export const needOf = (keys: readonly string[]): ChartNeed => ({ terms: keys.map(TERMS.key) });
 
 const isSubjectFilter = ({ parameter, from }: FhirSearchFilter): boolean =>
   from === undefined && ['patient', 'subject', 'beneficiary'].includes(parameter.name);

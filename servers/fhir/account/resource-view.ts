@@ -443,7 +443,7 @@ export function missingTargets({ resource, kept }: ResourceView): string[] {
     .filter((reference) => served.has(reference));
 }
 
-const conditionFor = (type: string, { system, value }: JsonObject): string =>
+export const conditionFor = (type: string, { system, value }: JsonObject): string =>
   `${type}?identifier=${textOf(system) ?? ''}|${textOf(value) ?? ''}`;
 
 /** A resource without a subject is about the owner of its record, and a search by patient must find it. */

@@ -90,6 +90,7 @@ export async function write(records: RecordSet, request: FhirRequest, type: stri
       : method === 'PATCH'
         ? parseJsonBody(body)
         : parseResourceBody(request, type);
+  await records.expect([value]);
   const draft = await draftOf(records, parseWriteRequest(request, { value, place: type, fullUrls: [] }));
   if (draft === undefined) return { status: 204 };
   const writer = new ResourceWriter(records, request);

@@ -2,17 +2,18 @@
  * Keeps a `PatientIndex` in sync with the ledger. It first updates who is in care, which is fast, and then
  * indexes their records.
  */
-import { SerialQueue } from '#base';
+import { KeyedQueue, SerialQueue } from '#base';
 import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
+import { isWhole } from '../account/chart-cache.ts';
 import type { ChartPool } from '../account/chart-pool.ts';
 import { FhirError } from '../fhir-error.ts';
-import { findAdditions } from './additions.ts';
+import { readAdditions } from './additions.ts';
 import { readChanges, type LedgerChanges } from './ledger-changes.ts';
 import { hasFullScope, type IndexedPatient, type PatientIndex } from './patient-index.ts';
-import { isWhole } from '../account/chart-cache.ts';
+import { previewOf, type Preview } from './preview.ts';
 
 const POLL_MS = 2_000;
-/** Number of records opened concurrently, so that their keys are fetched in one ledger request. */
+/** Number of records that are started at once, so that their keys are fetched in one ledger request. */
 const RECORDS_TOGETHER = 16;
 /** How long a request waits for the index before it gets a 503. */
 const WAIT_MS_MAX = 20_000;
@@ -27,6 +28,14 @@ export interface IndexerInit {
   readonly onProgress?: ((waiting: number, patients: number) => void) | undefined;
 }
 
+/** The indexing of one patient's latest changes. */
+interface Job {
+  readonly done: Promise<void>;
+  /** Resolves when the job has a preview, or is done. */
+  readonly previewed: Promise<void>;
+  preview?: Preview;
+}
+
 export class Indexer {
   readonly #init: IndexerInit;
   readonly #stopped = new AbortController();
@@ -36,13 +45,15 @@ export class Indexer {
     isBackground: true,
   };
   readonly #follows = new SerialQueue();
-  readonly #batches = new SerialQueue();
+  readonly #jobs = new KeyedQueue();
+  /** Additions have their own places, so that they wait for no whole record. */
+  readonly #places = { additions: new Places(), whole: new Places() };
   /** The next ledger read, which all callers share until it starts. */
   #nextFollow: Promise<void> | undefined;
-  /** Patients who are queued for indexing but whose batch has not started. */
+  /** Patients who are queued for indexing but whose job has not started. */
   readonly #queued = new Set<string>();
-  /** Each patient's latest unfinished batch. */
-  readonly #pending = new Map<string, Promise<void>>();
+  /** Each patient's latest unfinished job. */
+  readonly #pending = new Map<string, Job>();
   readonly #failures = new Map<string, { delayMs: number; retryAtMs: number }>();
   /** The earliest time at which a care period can expire. */
   #nextExpiryMs = 0;
@@ -68,24 +79,40 @@ export class Indexer {
   }
 
   /** Waits for the records that are known to have changed, or only for those of some patients. @throws FhirError 503 */
-  async settle(patients?: readonly string[]): Promise<void> {
-    if (patients === undefined) return await this.#within(this.#batches.drained());
-    await this.#within(Promise.all(patients.flatMap((patient) => this.#pending.get(patient) ?? [])));
+  async settle(patients: readonly string[] = [...this.#pending.keys()]): Promise<void> {
+    await this.#within(Promise.all(patients.flatMap((patient) => this.#pending.get(patient)?.done ?? [])));
+  }
+
+  /** Like `settle`, but does not wait for a long record once it has a preview. @throws FhirError 503 */
+  async previews(): Promise<Map<string, Preview>> {
+    const jobs = [...this.#pending];
+    await this.#within(Promise.all(jobs.map(([, { previewed }]) => previewed)));
+    return new Map(jobs.flatMap(([patient, { preview }]) => (preview ? [[patient, preview]] : [])));
+  }
+
+  hasPreview(patient: string): boolean {
+    return this.#pending.get(patient)?.preview !== undefined;
   }
 
   enqueue(patients: readonly string[]): void {
-    const fresh = patients.filter((patient) => !this.#queued.has(patient));
-    for (let i = 0; i < fresh.length; i += RECORDS_TOGETHER) {
-      const batch = fresh.slice(i, i + RECORDS_TOGETHER);
-      const done: Promise<void> = this.#batches.run(async () => {
-        for (const patient of batch) this.#queued.delete(patient);
-        if (!this.#stopped.signal.aborted) await this.#indexBatch(batch);
-        for (const patient of batch) if (this.#pending.get(patient) === done) this.#pending.delete(patient);
+    const { index, onProgress } = this.#init;
+    for (const patient of patients) {
+      if (this.#queued.has(patient)) continue;
+      const previewed = Promise.withResolvers<void>();
+      const onPreview = (preview: Preview): void => {
+        job.preview = preview;
+        previewed.resolve();
+      };
+      const done = this.#jobs.run(patient, async () => {
+        await this.#indexRecord(patient, onPreview).catch((error: unknown) => this.#fail(patient, error));
+        delete job.preview;
+        if (this.#pending.get(patient) === job) this.#pending.delete(patient);
+        previewed.resolve();
+        if (!this.#stopped.signal.aborted) onProgress?.(this.#pending.size, index.patients.size);
       });
-      for (const patient of batch) {
-        this.#queued.add(patient);
-        this.#pending.set(patient, done);
-      }
+      const job: Job = { done, previewed: previewed.promise };
+      this.#queued.add(patient);
+      this.#pending.set(patient, job);
     }
   }
 
@@ -93,7 +120,7 @@ export class Indexer {
     this.#stopped.abort();
     clearTimeout(this.#timer);
     await this.#follows.drained();
-    await this.#batches.drained();
+    await this.#jobs.drained();
   }
 
   /** An outage is logged once, not at each poll. */
@@ -123,7 +150,7 @@ export class Indexer {
       if (this.#isResumed) return;
       this.#isResumed = true;
       this.enqueue([...index.patients].flatMap(([patient, { isStale }]) => (isStale ? patient : [])));
-      onProgress?.(this.#queued.size, index.patients.size);
+      onProgress?.(this.#pending.size, index.patients.size);
     });
     return this.#nextFollow;
   }
@@ -167,24 +194,35 @@ export class Indexer {
     this.enqueue([...changed].flatMap(([patient, { isStale }]) => (isStale ? patient : [])));
   }
 
-  async #indexBatch(batch: readonly string[]): Promise<void> {
-    const { index, onProgress } = this.#init;
-    await Promise.all(
-      batch.map((patient) =>
-        this.#indexRecord(patient).catch((error: unknown) => this.#fail(patient, error)),
-      ),
-    );
-    if (!this.#stopped.signal.aborted) onProgress?.(this.#queued.size, index.patients.size);
+  async #indexRecord(patient: string, onPreview: (preview: Preview) => void): Promise<void> {
+    const { index } = this.#init;
+    const [places, { signal }] = [this.#places, this.#stopped];
+    let isStarted = false;
+    const run = <T>(place: Places, step: (before: IndexedPatient) => Promise<T>): Promise<T | undefined> =>
+      place.run(async () => {
+        if (!isStarted) this.#queued.delete(patient);
+        isStarted = true;
+        const before = index.patients.get(patient);
+        return before && !signal.aborted ? await step(before) : undefined;
+      });
+    if (index.isWhole(patient) && (await run(places.additions, (one) => this.#indexAdditions(patient, one))))
+      return;
+    await run(places.whole, (before) => this.#indexWhole(patient, before, onPreview));
   }
 
-  async #indexRecord(patient: string): Promise<void> {
-    const { index, charts } = this.#init;
-    const before = index.patients.get(patient);
-    if (before === undefined || (await this.#indexAdditions(patient, before))) return;
+  async #indexWhole(
+    patient: string,
+    before: IndexedPatient,
+    onPreview: (preview: Preview) => void,
+  ): Promise<void> {
+    const { client, index, charts } = this.#init;
     const cache = charts.get(patient);
     // A patient who is not indexed yet cannot be read at all, so her available entries are better than none.
     const options = { ...this.#options, isTolerant: before.coverage === undefined };
-    const chart = await cache.view('all', options);
+    const reading = await cache.read(options);
+    const preview = await previewOf({ patient, reading, account: client.keys.id }, before.height, options);
+    if (preview) onPreview(preview);
+    const chart = await reading.whole(options);
     const isPersonKnown = chart.isComplete || (await cache.view('person', options)).isComplete;
     const entry = index.patients.get(patient);
     if (entry === undefined || hasFullScope(entry.periods) !== hasFullScope(before.periods))
@@ -209,18 +247,17 @@ export class Indexer {
   /** Indexes what was written since the last reading. @returns false if the whole record must be read instead */
   async #indexAdditions(patient: string, before: IndexedPatient): Promise<boolean> {
     const { index, charts } = this.#init;
-    const afterHeight = index.heightOf(patient);
-    if (afterHeight === undefined) return false;
+    const catalogue = index.catalogue(patient);
+    if (catalogue === undefined) return false;
     const cache = charts.get(patient);
-    const part = await cache.part({ patient, afterHeight, types: [] }, this.#options);
+    const reading = await cache.read(this.#options);
+    const additions = await readAdditions({ patient, index, catalogue, reading }, this.#options);
     const entry = index.patients.get(patient);
-    if (!entry || index.heightOf(patient) !== afterHeight || !index.hasSameOwner(patient, part)) return false;
-    const added = findAdditions(part, afterHeight, (term) => index.has(patient, term));
-    if (added === undefined) return false;
+    if (!additions || !entry || !index.isWhole(patient) || entry.height !== catalogue.height) return false;
     // The record may have left the pool and entered it again meanwhile.
-    for (const one of new Set([cache, charts.peek(patient)])) one?.noteAdditions(added);
-    const next = { ...entry, isStale: entry !== before, height: part.height };
-    index.extendRecord(patient, next, added, cache.erasures);
+    for (const one of new Set([cache, charts.peek(patient)])) one?.noteAdditions(additions.added);
+    const next = { ...entry, isStale: entry !== before, height: reading.height };
+    index.extendRecord(patient, next, additions, cache.erasures);
     this.#failures.delete(patient);
     return true;
   }
@@ -242,6 +279,32 @@ export class Indexer {
       reject(indexBehind(`the index is catching up, with ${this.#pending.size} records to read`));
     const timer = setTimeout(giveUp, WAIT_MS_MAX);
     await Promise.race([work, promise]).finally(() => clearTimeout(timer));
+  }
+}
+
+/** Starts tasks in groups. The next group starts while a few slow tasks still run. */
+class Places {
+  readonly #waiting: (() => void)[] = [];
+  #running = 0;
+
+  async run<T>(task: () => Promise<T>): Promise<T> {
+    await new Promise<void>((resolve) => {
+      this.#waiting.push(resolve);
+      this.#startMore(RECORDS_TOGETHER - this.#running);
+    });
+    try {
+      return await task();
+    } finally {
+      this.#running -= 1;
+      if (this.#running <= RECORDS_TOGETHER / 4) this.#startMore(RECORDS_TOGETHER);
+    }
+  }
+
+  #startMore(count: number): void {
+    for (const start of this.#waiting.splice(0, count)) {
+      this.#running += 1;
+      start();
+    }
   }
 }
 

@@ -12,7 +12,7 @@ import { searchParametersFor, type SearchParameter } from '../search/parameters.
 import type { FhirSearchFilter } from '../search/query-parser.ts';
 
 /** The resources of one type that have the same codes. Both maps are by search parameter. */
-interface OutlineGroup {
+export interface OutlineGroup {
   readonly type: string;
   readonly codes: Record<string, unknown[]>;
   /** From the earliest date to the latest. */
@@ -36,11 +36,11 @@ export function outlineOf(
   { byKey, erased = [] }: Pick<ChartView, 'byKey' | 'erased'>,
   earlier: Outline = [],
 ): Outline {
-  const groups = new Map(earlier.map((group) => [JSON.stringify([group.type, group.codes]), group]));
+  const groups = new Map(earlier.map((group) => [nameOfGroup(group), group]));
   for (const { resource, timeMs } of [...byKey.values(), ...erased].flatMap(({ kept }) => kept.versions))
     for (const one of [resource, ...objectsOf(resource['contained'])]) {
-      const { type, codes, dates } = describe(one);
-      const key = JSON.stringify([type, codes]);
+      const { type, codes, dates } = groupOf(one);
+      const key = nameOfGroup({ type, codes });
       const group = groups.get(key) ?? { type, codes, dates: {} };
       groups.set(key, group);
       for (const [name, span] of Object.entries(dates)) widen(group, name, span);
@@ -49,10 +49,13 @@ export function outlineOf(
   return [...groups.values()];
 }
 
+export const nameOfGroup = ({ type, codes }: Pick<OutlineGroup, 'type' | 'codes'>): string =>
+  JSON.stringify([type, codes]);
+
 /** Cached, because each part of an import rebuilds the outline of the whole record. */
 const described = new WeakMap<JsonObject, OutlineGroup>();
 
-function describe(resource: JsonObject): OutlineGroup {
+export function groupOf(resource: JsonObject): OutlineGroup {
   const known = described.get(resource);
   if (known !== undefined) return known;
   const group: OutlineGroup = { type: textOf(resource['resourceType']) ?? '', codes: {}, dates: {} };

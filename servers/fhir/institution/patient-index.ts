@@ -2,14 +2,23 @@
  * Index of the patients in the care of a server's teams: their demographics, and the ids and identifiers in
  * their records.
  */
+import { BoundedMap } from '#base';
 import type { Scope } from '#crypto';
 import type { ChartVersion, PhrClient } from '#client/sdk';
-import { indexResources, type ChartView, type ErasureMemory } from '../account/chart-cache.ts';
+import {
+  indexResources,
+  type BuiltChart,
+  type ChartView,
+  type ErasureMemory,
+} from '../account/chart-cache.ts';
 import { buildResourceView, type ResourceView } from '../account/resource-view.ts';
-import { canonicalJson } from '../format/exact-json.ts';
+import { catalogueOf, type Catalogue } from './catalogue.ts';
 import { IndexFile } from './index-file.ts';
 import { outlineOf, type Outline } from './outline.ts';
 import { chartTerms } from './terms.ts';
+
+/** Maximum number of decrypted catalogues. One of ten years takes about a megabyte. */
+const CATALOGUES_MAX = 64;
 
 export interface TeamPeriod {
   readonly team: string;
@@ -52,6 +61,7 @@ interface Rows {
   people: Pick<ResourceView, 'key' | 'kept'>[];
   erasures: ErasureMemory;
   outline: Outline;
+  catalogue: Catalogue;
 }
 
 export const hasFullScope = (periods: readonly TeamPeriod[]): boolean =>
@@ -62,6 +72,7 @@ export class PatientIndex {
   readonly #account: Uint8Array;
   readonly #patients = new Map<string, IndexedPatient>();
   readonly #people = new Map<string, ReturnType<typeof indexResources>>();
+  readonly #catalogues = new BoundedMap<string, Catalogue>(CATALOGUES_MAX);
   /** Patients whose demographics (`person`) or whole records (`all`) may not be fully indexed. */
   readonly gaps = { person: new Set<string>(), all: new Set<string>() };
   #cursor: IndexCursor | undefined;
@@ -90,21 +101,20 @@ export class PatientIndex {
     return this.#file.hasTerm(patient, term);
   }
 
-  /** The block up to which the whole record is indexed; undefined if it must be read again. */
-  heightOf(patient: string): number | undefined {
+  /** Whether the whole record was indexed, and nothing in it has changed since, apart from additions. */
+  isWhole(patient: string): boolean {
     const entry = this.#patients.get(patient);
-    return entry?.coverage === 'all' && !entry.mustReread ? entry.height : undefined;
+    return entry?.coverage === 'all' && !entry.mustReread;
   }
 
-  /**
-   * Whether a part of a record has the same owner as the whole. They can differ if the record has several
-   * Patient resources. Her numbers count too, because they may come from a Patient that is not served.
-   */
-  hasSameOwner(patient: string, part: ChartView): boolean {
-    const key = `Patient/${patient}`;
-    const ownerIn = ({ byKey }: ChartView): string =>
-      canonicalJson({ id: byKey.get(key)?.kept.id, numbers: byKey.get(key)?.resource['identifier'] });
-    return ownerIn(part) === ownerIn(this.people(patient));
+  /** Undefined if the record must be read again. An index of 0.10.0 has no catalogues. */
+  catalogue(patient: string): Catalogue | undefined {
+    if (!this.isWhole(patient)) return undefined;
+    const catalogue = this.#catalogues.get(patient) ?? this.#file.get('catalogue', patient);
+    if (catalogue === undefined || catalogue.height !== this.#patients.get(patient)?.height) return undefined;
+    this.#catalogues.delete(patient);
+    this.#catalogues.set(patient, catalogue);
+    return catalogue;
   }
 
   /** The Patient resources in a record. */
@@ -139,22 +149,25 @@ export class PatientIndex {
     });
     if (dropped.length > 0) this.#file.scrub();
     for (const patient of dropped)
-      for (const held of [this.#patients, this.#people, this.gaps.person, this.gaps.all])
+      for (const held of [this.#patients, this.#people, this.#catalogues, this.gaps.person, this.gaps.all])
         held.delete(patient);
     for (const [patient, entry] of changed) this.#note(patient, entry);
     this.#cursor = cursor;
   }
 
-  putRecord(patient: string, entry: IndexedPatient, chart: ChartView, erasures: ErasureMemory): void {
+  putRecord(patient: string, entry: IndexedPatient, chart: BuiltChart, erasures: ErasureMemory): void {
+    const catalogue = catalogueOf(chart);
     this.#file.transaction(() => {
       this.#file.put('patient', patient, entry);
       this.#file.put('people', patient, peopleRows(chart.byKey.values()));
       this.#file.put('erasures', patient, erasures);
       this.#file.put('outline', patient, outlineOf(chart));
+      this.#file.put('catalogue', patient, catalogue);
       this.#file.setTerms(patient, chartTerms(chart, this.#account));
     });
     if (erasures.erased.length > 0) this.#file.scrub();
     this.#people.delete(patient);
+    this.#catalogues.set(patient, catalogue);
     this.#note(patient, entry);
   }
 
@@ -162,7 +175,7 @@ export class PatientIndex {
   extendRecord(
     patient: string,
     entry: IndexedPatient,
-    added: readonly ResourceView[],
+    { added, catalogue }: { readonly added: readonly ResourceView[]; readonly catalogue: Catalogue },
     erasures: ErasureMemory,
   ): void {
     const [chart, people] = [indexResources(added), peopleRows(added)];
@@ -174,9 +187,11 @@ export class PatientIndex {
       }
       this.#file.put('erasures', patient, erasures);
       this.#file.put('outline', patient, outlineOf(chart, this.outline(patient)));
+      this.#file.put('catalogue', patient, catalogue);
       this.#file.addTerms(patient, chartTerms(chart, this.#account));
     });
     if (people.length > 0) this.#people.delete(patient);
+    this.#catalogues.set(patient, catalogue);
     this.#note(patient, entry);
   }
 

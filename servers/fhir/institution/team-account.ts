@@ -2,7 +2,6 @@ import { setImmediate } from 'node:timers/promises';
 import { type PhrClient } from '#client/sdk';
 import {
   ClientAccount,
-  type ChartContents,
   type OnChartFailure,
   type PatientDirectory,
   type TeamPatients,
@@ -11,6 +10,7 @@ import {
   EMPTY_CHART,
   indexResources,
   isInSummary,
+  type ChartCache,
   type ChartScope,
   type ChartView,
   type ChartViews,
@@ -18,6 +18,7 @@ import {
 import { ChartPool } from '../account/chart-pool.ts';
 import { fhirError } from '../fhir-error.ts';
 import type { FhirCaller } from '../request-response.ts';
+import { openPart } from './chart-part.ts';
 import { indexBehind, Indexer, type IndexerInit } from './indexer.ts';
 import type { Outline } from './outline.ts';
 import { hasFullScope, PatientIndex, type TeamPeriod } from './patient-index.ts';
@@ -72,24 +73,26 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
     return periods.length === 0 ? undefined : hasFullScope(periods) ? 'full' : 'summary';
   }
 
-  async holders(terms: readonly string[]): Promise<string[]> {
+  async settle(): Promise<void> {
     await this.#indexer.settle();
+  }
+
+  async holders(terms: readonly string[]): Promise<string[]> {
+    const previews = [...(await this.#indexer.previews())];
+    const likely = previews.filter(([, preview]) => terms.some((term) => preview.terms.has(term)));
+    if (previews.length > 0)
+      await this.#indexer.settle([...this.#index.holders(terms), ...likely.map(([patient]) => patient)]);
     return this.#index.holders(terms);
   }
 
-  async contents(patient: string): Promise<ChartContents | undefined> {
-    await this.#indexer.settle([patient]);
-    const index = this.#index;
-    const height = index.heightOf(patient);
-    if (height === undefined) return undefined;
-    return {
-      height,
-      has: (term) => index.has(patient, term),
-      keysOf: (types) =>
-        types.size === 0
-          ? []
-          : (index.erasures(patient)?.keys ?? []).filter((key) => types.has(key.slice(0, key.indexOf('/')))),
-    };
+  async people(): Promise<ChartViews> {
+    const previews = await this.#indexer.previews();
+    return new Map(
+      [...this.#index.patients].flatMap(([patient, { coverage }]) => {
+        const people = previews.get(patient)?.chart ?? (coverage && this.#people(patient));
+        return people ? [[patient, people] as const] : [];
+      }),
+    );
   }
 
   async narrow(patients: readonly string[], test: (outline: Outline) => boolean): Promise<string[]> {
@@ -103,7 +106,10 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
   }
 
   coverage(scope: ChartScope): ChartView {
-    const isComplete = this.#index.gaps[scope].size + this.#indexer.failed.size === 0;
+    // A search that did not wait for a record has ruled it out by its patient's details.
+    const isComplete =
+      this.#indexer.failed.size === 0 &&
+      [...this.#index.gaps[scope]].every((patient) => this.#indexer.hasPreview(patient));
     return { ...EMPTY_CHART, height: this.#index.cursor?.height ?? 0, isComplete };
   }
 
@@ -172,21 +178,14 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
       this.charts.get(patient),
       { ...caller, reports: 'on-disclosure', isTolerant } as const,
     ];
-    const part = caller.part?.patient === patient ? await cache.part(caller.part, options) : undefined;
-    const chart = part && this.#index.hasSameOwner(patient, part) ? part : await cache.view('all', options);
-    if (this.scopeOf(patient, caller) !== 'summary') return chart;
+    const [index, { need }] = [this.#index, caller];
+    const catalogue = need && index.catalogue(patient);
+    if (need && !catalogue && index.isWhole(patient)) this.#indexer.enqueue([patient]);
+    const chart = catalogue
+      ? await openPart({ patient, index, catalogue, reading: await cache.read(options) }, need, options)
+      : await cache.view('all', options);
     // The account may hold the whole record through a team that the caller is not in.
-    const summary = indexResources([...chart.byKey.values()].filter(isInSummary));
-    const summaryKeys = new Set(cache.erasures.summaryKeys);
-    return {
-      ...summary,
-      erased: (chart.erased ?? []).filter(({ key }) => summaryKeys.has(key)),
-      height: chart.height,
-      isComplete: false,
-      lacksKeys: true,
-      ...(chart.unavailable && { unavailable: chart.unavailable }),
-      ...(chart.unreadable && { unreadable: chart.unreadable }),
-    };
+    return this.scopeOf(patient, caller) === 'summary' ? summaryOf(chart, cache) : chart;
   }
 
   /** The care periods that give the caller access to a patient. */
@@ -195,4 +194,19 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
     if (entry?.coverage === undefined || (access.patient ?? patient) !== patient) return [];
     return entry.periods.filter(({ team }) => access.principal.teams?.includes(team) ?? true);
   }
+}
+
+function summaryOf(chart: ChartView, cache: ChartCache): ChartView {
+  const { height, unavailable, unreadable, widen } = chart;
+  const summaryKeys = new Set(cache.erasures.summaryKeys);
+  return {
+    ...indexResources([...chart.byKey.values()].filter(isInSummary)),
+    erased: (chart.erased ?? []).filter(({ key }) => summaryKeys.has(key)),
+    height,
+    isComplete: false,
+    lacksKeys: true,
+    ...(unavailable && { unavailable }),
+    ...(unreadable && { unreadable }),
+    ...(widen && { widen: async (need, options) => summaryOf(await widen(need, options), cache) }),
+  };
 }

@@ -28,6 +28,10 @@ export const TERMS = {
     `identifier ${JSON.stringify([type, system, value])}`,
 };
 
+/** Whether a patient's details alone decide if her record has this term. */
+export const isPatientTerm = (term: string): boolean =>
+  /^(?:type Patient$|key Patient\/|identifier \["Patient",)/.test(term);
+
 /** @param account the id of the server's account */
 export const chartTerms = ({ byKey }: Pick<ChartView, 'byKey'>, account: Uint8Array): Set<string> =>
   new Set([...byKey.values()].flatMap((view) => resourceTerms(view, account)));
@@ -74,7 +78,7 @@ function resourceTerms(view: ResourceView, account: Uint8Array): string[] {
   ];
 }
 
-function contentTerms(resource: JsonObject): string[] {
+export function contentTerms(resource: JsonObject): string[] {
   const type = textOf(resource['resourceType']) ?? '';
   const parameter = searchParametersFor(type).get('identifier');
   const identifiers = (parameter === undefined ? [] : parameterValues(resource, parameter))

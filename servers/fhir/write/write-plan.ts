@@ -10,8 +10,8 @@ import {
   textOf,
   type Resource,
 } from '#client/clinical';
-import { tryParseStoredResource, type ChartView } from '../account/chart-cache.ts';
-import type { RecordSet } from '../account/record-set.ts';
+import { tryParseStoredResource, type ChartNeed, type ChartView } from '../account/chart-cache.ts';
+import { needOf, type RecordSet } from '../account/record-set.ts';
 import {
   isPlaceholder,
   newestResource,
@@ -78,6 +78,10 @@ export function locate(
   );
 }
 
+/** What `locate` needs of a record. */
+export const needToLocate = ({ resource, current }: Pick<PlannedWrite, 'resource' | 'current'>): ChartNeed =>
+  needOf([current?.key ?? storedKey(resource)]);
+
 export const storedKey = ({ resourceType, id }: Resource): string => `${resourceType}/${textOf(id)}`;
 
 export class WritePlanner {
@@ -110,7 +114,7 @@ export class WritePlanner {
     await this.#assignIds();
     const planned = new Map<WriteNode, PlannedWrite[]>();
     for (const [node, homes] of this.#homes) {
-      const charts = await this.#records.charts([...homes]);
+      const charts = await this.#records.charts([...homes], needOf(this.#keysFor(node)));
       const writes = [...homes].map((patient) => this.#planOne(node, patient, charts.get(patient)));
       const kept = await Promise.all(writes.map((one) => keepingEdits(this.#records, node.draft, one)));
       planned.set(node, kept.flatMap(withDeskCorrection));
@@ -127,6 +131,15 @@ export class WritePlanner {
         results.set(draft, { patient: current.patient, resource, place, current, isNeeded: false });
     }
     return { writes: [...planned.values()].flat(), results };
+  }
+
+  /** The keys that `#planOne` looks up. */
+  #keysFor(node: WriteNode): string[] {
+    const id = this.#ids.get(node)?.id;
+    return [
+      ...(id === undefined ? [] : [`${node.resource.resourceType}/${id}`]),
+      ...[node, ...node.links.values()].flatMap(({ stored }) => stored?.key ?? []),
+    ];
   }
 
   /**
@@ -255,7 +268,7 @@ export class WritePlanner {
       }
       const isPublic =
         type !== 'Patient' && (homes.size > 1 || home === NO_PATIENT || usedElsewhere.has(node));
-      const chart = await this.#records.chart(home);
+      const chart = await this.#records.chart(home, { searches: draft.condition ? [draft.condition] : [] });
       const deleted = deletedMatch(this.#records, draft, chart);
       const before = deleted && newestResource(deleted.kept);
       if (before !== undefined && chart?.byOwnKey.get(storedKey(before)) === deleted) {
@@ -265,7 +278,7 @@ export class WritePlanner {
       const owners = home === NO_PATIENT ? home : [...homes].toSorted().join(' ');
       for (const id of contentIds.candidates(draft, owners)) {
         const key = `${type}/${id}`;
-        const earlier = chart?.byOwnKey.get(key);
+        const earlier = (await this.#records.chart(home, needOf([key])))?.byOwnKey.get(key);
         // An erasure must remove the later versions, even if its transaction sends the first one again.
         const isErased =
           !isShared(resource) &&

@@ -458,7 +458,7 @@ it('knows whose erasure discards a message that was parked during an outage', as
   await hospital.consultant.carePeriods.end(patient, hospital.ward);
   await deliver();
   const outage = vi
-    .spyOn(init.repository.account, 'patients')
+    .spyOn(init.repository.account.directory!, 'people')
     .mockRejectedValue(new ClientError('unreachable'));
   receive(result(pid('Odd'), '4'));
   await feed.fileDue().finally(() => outage.mockRestore());
@@ -558,7 +558,7 @@ it('never lets unknown patients or unreadable messages fill the inbox, and repor
 it('parks routine messages during an outage, and holds urgent ones for the pager', async () => {
   await deliver();
   const outage = vi
-    .spyOn(init.repository.account, 'patients')
+    .spyOn(init.repository.account.directory!, 'people')
     .mockRejectedValue(new ClientError('unreachable'));
   onTestFinished(() => outage.mockRestore());
   for (const value of ['4', '7.8']) receive(result(pid('Oli'), value));

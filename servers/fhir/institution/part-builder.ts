@@ -1,0 +1,138 @@
+/** Builds the views of some of a record's resources, with the code that builds the whole record. */
+import { toHex } from '#crypto';
+import { originOf, parseReference, withOrigin } from '#client/clinical';
+import { correctionChains, type Hit } from '#client/sdk';
+import type { ChartReading, ViewOptions } from '../account/chart-cache.ts';
+import {
+  buildResourceViews,
+  newestResource,
+  type ResourceView,
+  type StoredResource,
+  type StoredResourceVersion,
+} from '../account/resource-view.ts';
+import { listReferences, splitVersion } from '../format/exact-json.ts';
+import { isWrittenHere } from '../write/meta-tags.ts';
+import {
+  entriesWith,
+  labelOf,
+  servedAs,
+  shortIdOf,
+  shortIdOfHit,
+  withKin,
+  type Catalogue,
+  type CatalogueEntry,
+} from './catalogue.ts';
+import type { PatientIndex } from './patient-index.ts';
+import { TERMS } from './terms.ts';
+
+/** A record's current entries, and a catalogue of the same or an earlier height. */
+export interface CataloguedChart {
+  readonly patient: string;
+  readonly index: Pick<PatientIndex, 'has' | 'outline'>;
+  readonly catalogue: Catalogue;
+  readonly reading: ChartReading;
+}
+
+interface Link {
+  readonly name: string;
+  readonly from: StoredResourceVersion;
+}
+
+const chains = new WeakMap<ChartReading, Hit[][]>();
+
+/** The hits of a record, grouped into the versions of each resource. */
+export function chainsOf(reading: ChartReading): Hit[][] {
+  const known = chains.get(reading) ?? correctionChains(reading.hits);
+  chains.set(reading, known);
+  return known;
+}
+
+/** @returns undefined if one of them cannot be opened */
+export async function openEntries(
+  { reading }: CataloguedChart,
+  entries: Iterable<CatalogueEntry>,
+  options: ViewOptions,
+): Promise<StoredResource[] | undefined> {
+  const ids = new Set(Array.from(entries, ({ id }) => id));
+  if (ids.size === 0) return [];
+  const wanted = chainsOf(reading).filter((chain) => chain.some((hit) => ids.has(shortIdOfHit(hit))));
+  return await reading.open(wanted.flat(), options);
+}
+
+/**
+ * The views of `wanted`, which must include their kin and every Patient. What they refer to is opened too, but is not
+ * returned, because its own references are not followed.
+ * @param mayGuess whether a target that has no rival is only named, and not opened. The caller must check the links.
+ * @returns undefined if a record cannot be opened
+ */
+export async function buildViews(
+  chart: CataloguedChart,
+  wanted: readonly StoredResource[],
+  { mayGuess = false, isDescribed = false },
+  options: ViewOptions,
+): Promise<ResourceView[] | undefined> {
+  const { patient, catalogue, reading } = chart;
+  const present = new Set(wanted.map(shortIdOf));
+  const links = new Map(wanted.flatMap(linksOf).map((link) => [labelOf(TERMS.key(link.name)), link]));
+  const targets = Map.groupBy(
+    entriesWith(catalogue, new Set(links.keys())).flatMap((entry) =>
+      entry.terms.flatMap((label) => (links.has(label) ? { label, entry } : [])),
+    ),
+    ({ label }) => label,
+  );
+  const hits = mayGuess && targets.size > 0 && new Map(reading.hits.map((hit) => [shortIdOfHit(hit), hit]));
+  const guesses = new Map<number, StoredResource>();
+  const real: CatalogueEntry[] = [];
+  for (const [label, found] of targets)
+    for (const { entry } of found.filter((one) => !present.has(one.entry.id))) {
+      const guess = hits && found.length === 1 && standIn(entry, links.get(label), hits.get(entry.id));
+      if (guess) guesses.set(entry.id, guess);
+      else real.push(entry);
+    }
+  const others = [...withKin(catalogue, real)].filter(({ id }) => !present.has(id));
+  for (const { id } of others) guesses.delete(id);
+  const opened = await openEntries(chart, others, options);
+  if (opened === undefined) return undefined;
+  const facts = isDescribed ? await reading.factsAbout(wanted, options) : undefined;
+  const extra = new Set([...opened, ...guesses.values()]);
+  const all = inOrderOf(reading, [...wanted, ...extra]);
+  return buildResourceViews(patient, all, Date.now(), facts).filter(({ kept }) => !extra.has(kept));
+}
+
+/** Whether each of these entries is served as it was in the whole record. */
+export function servesAsListed(views: readonly ResourceView[], entries: Iterable<CatalogueEntry>): boolean {
+  const built = Map.groupBy(views, ({ kept }) => shortIdOf(kept));
+  return [...entries].every(({ id, type, served }) => {
+    const view = built.get(id)?.find(({ kept }) => newestResource(kept).resourceType === type);
+    return servedAs(view) === served;
+  });
+}
+
+/** The references of a resource that are rewritten when it is served. */
+const linksOf = ({ versions }: StoredResource): Link[] =>
+  versions.flatMap((from) =>
+    [...listReferences(from.resource)]
+      .filter((reference) => reference.startsWith('urn:uuid:') || !isWrittenHere(from.resource))
+      .map((reference) => ({ name: parseReference(splitVersion(reference)[0]).key, from })),
+  );
+
+/** An empty resource from the same source as a reference, to which that reference leads. */
+function standIn(
+  { type }: CatalogueEntry,
+  link: Link | undefined,
+  hit: Hit | undefined,
+): StoredResource | undefined {
+  const id = link && /^(?:urn:uuid:|[A-Za-z]+\/)([\w.-]+)$/.exec(link.name)?.[1];
+  if (!id || !hit) return undefined;
+  const { fullUrl: _url, corrects: _version, correctionOf: _entry, ...origin } = originOf(link.from.resource);
+  const resource = withOrigin({ resourceType: type, id }, origin);
+  return { id: toHex(hit.recordId), versions: [{ resource, timeMs: hit.timeMs }] };
+}
+
+/** Ties between two versions are decided by their order in the record. */
+function inOrderOf(reading: ChartReading, stored: readonly StoredResource[]): StoredResource[] {
+  const ranks = new Map(stored.map((kept) => [shortIdOf(kept), 0]));
+  for (const [rank, chain] of chainsOf(reading).entries())
+    for (const id of chain.map(shortIdOfHit)) if (ranks.has(id)) ranks.set(id, rank);
+  return stored.toSorted((a, b) => (ranks.get(shortIdOf(a)) ?? 0) - (ranks.get(shortIdOf(b)) ?? 0));
+}

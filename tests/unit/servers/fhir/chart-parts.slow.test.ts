@@ -1,0 +1,211 @@
+/** An institution's server opens only a part of a chart for most requests, and answers as the whole chart would. */
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { fromHex, toHex, utf8 } from '#crypto';
+import { ChartCache } from '../../../../servers/fhir/account/chart-cache.ts';
+import { fc, SEED } from '../../../seeded.ts';
+import { byTier } from '../../../tier.ts';
+import { openHospital, type Hospital } from './hospital.ts';
+import { fhirUploadRecord, responseResources, type FhirTestResponse } from './router-fixture.ts';
+import { postEntry, putEntry, to, type SentResource } from './ward.ts';
+
+let hospital: Hospital, server: Awaited<ReturnType<Hospital['start']>>;
+
+beforeAll(async () => {
+  hospital = await openHospital();
+  server = await hospital.start();
+}, 180_000);
+afterEach(() => void vi.restoreAllMocks());
+afterAll(() => server.router.close());
+
+const original = Object.getOwnPropertyDescriptor(ChartCache.prototype, 'read')?.value as ChartCache['read'];
+
+/** Runs requests on whole charts, or else as if none were in memory. @returns also whether a whole one was needed */
+async function on<T>(extent: 'whole' | 'part', run: () => Promise<T>): Promise<[T, boolean]> {
+  let isWhole = false;
+  const spy = vi.spyOn(ChartCache.prototype, 'read').mockImplementation(async function (
+    this: ChartCache,
+    options,
+  ) {
+    const reading = await original.call(this, options);
+    const whole: typeof reading.whole = (given) => {
+      isWhole = true;
+      return reading.whole(given);
+    };
+    return { ...reading, whole, isBuilt: extent === 'whole' };
+  });
+  return [await run().finally(() => spy.mockRestore()), isWhole];
+}
+
+const uuid = (n: number): string => `00000000-0000-4000-8000-${String(n).padStart(12, '0')}`;
+const CODES = ['2951-2', '2823-3', '718-7'];
+const lab = (subject: string, n: number, more = {}): SentResource => ({
+  resourceType: 'Observation',
+  status: 'final',
+  category: [
+    {
+      coding: [{ system: 'http://terminology.hl7.org/CodeSystem/observation-category', code: 'laboratory' }],
+    },
+  ],
+  code: { coding: [{ system: 'http://loinc.org', code: CODES[n % CODES.length] }] },
+  subject: to(subject),
+  effectiveDateTime: `2020-01-${10 + (n % 9)}T08:00:00Z`,
+  valueString: `Value ${n}`,
+  ...more,
+});
+const visit = (subject: string, more = {}): SentResource => ({
+  resourceType: 'Encounter',
+  status: 'finished',
+  class: { code: 'AMB' },
+  subject: to(subject),
+  ...more,
+});
+
+/** A file with one visit. Files share ids, so they replace each other, clash, or refer to what they lack. */
+function exportFile(given: string, n: number, results = 2): Uint8Array {
+  const [isUuid, base] = [n % 2 === 0, n % 3 === 0 ? 'https://east.example/fhir/' : undefined];
+  const idOf = (i: number): string => (isUuid ? uuid(i) : String(i));
+  const nameOf = (type: string, i: number): string => (isUuid ? `urn:uuid:${uuid(i)}` : `${type}/${i}`);
+  const [subject, encounter] = [nameOf('Patient', 100), to(nameOf('Encounter', n % 5 === 4 ? 9 : 1))];
+  const name = [{ family: 'Lind', given: [given] }];
+  const resources: SentResource[] = [
+    { resourceType: 'Patient', id: idOf(100), name, birthDate: '1970-02-02' },
+    visit(subject, { id: idOf(1), meta: { versionId: String(n + 1) } }),
+    ...Array.from({ length: results }, (_, i) =>
+      lab(subject, n + i, { id: idOf(200 + i + (n % 2)), meta: { versionId: String(n + 1) }, encounter }),
+    ),
+  ];
+  const entry = resources.map((resource) => ({
+    fullUrl: isUuid ? `urn:uuid:${resource.id}` : base && `${base}${resource.resourceType}/${resource.id}`,
+    resource,
+  }));
+  return utf8(JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry }));
+}
+
+const KINDS = ['import', 'type', 'create', 'put', 'link', 'update', 'delete', 'withhold', 'repeat'] as const;
+const steps = fc.array(fc.tuple(fc.constantFrom(...KINDS), fc.nat(11)), { minLength: 9, maxLength: 12 });
+
+/** A bundle has its own id, time and block, and its links have a cursor. */
+const comparable = ({ status, body, text }: FhirTestResponse): unknown =>
+  body.resourceType === 'Bundle'
+    ? [status, body.total, body.meta.tag?.[0]?.code, body.entry]
+    : [status, body, text];
+
+it.each(fc.sample(steps, { numRuns: byTier(2, 24), seed: SEED }).map((plan, i) => ({ plan, i })))(
+  'answers from a part of generated chart $i as from the whole',
+  async ({ plan, i }) => {
+    const given = `Gen${'abcdefghijklmnopqrstuvwxyz'[i]}`;
+    const { id: patient, reference } = await hospital.admit(given);
+    const chart = hospital.consultant.chart({ patient });
+    await chart.import(exportFile(given, i));
+    const pick = async (type: string, n: number): Promise<SentResource> => {
+      const [found] = await on('whole', () => server.get(`${type}?patient=${reference}`));
+      const all = responseResources(found);
+      return { ...(all[n % all.length] ?? { resourceType: type }) };
+    };
+    /** What a part has planned is what the whole chart would plan, so sending it again changes nothing. */
+    const write = async (send: () => Promise<FhirTestResponse>): Promise<void> => {
+      const [first] = await on('part', send);
+      const [again] = await on('whole', send);
+      expect([again.status, again.body]).toEqual([first.status === 201 ? 200 : first.status, first.body]);
+    };
+    let parts = 0;
+    for (const [step, [kind, n]] of plan.entries()) {
+      const [result, stay] = [await pick('Observation', n), await pick('Encounter', n)];
+      const encounter = to(`Encounter/${stay.id}`);
+      const identifier = [{ system: 'urn:lab', value: `${i}-${n % 3}` }];
+      const actions = {
+        import: () => chart.import(exportFile(given, n)),
+        type: () => {
+          const typed = lab(reference, n, { id: uuid(200 + n), encounter: to(`urn:uuid:${uuid(1)}`) });
+          return hospital.consultant.records.upload({ patient, records: [fhirUploadRecord(typed)] });
+        },
+        create: () => write(() => server.post(lab(reference, n, { encounter, identifier }))),
+        put: () => write(() => server.put(lab(reference, step, { id: `own-${i}-${n % 2}`, encounter }))),
+        link: () =>
+          server.transaction(
+            postEntry(visit(reference, { priority: { text: `Step ${step}` } }), 'urn:uuid:visit'),
+            postEntry(lab(reference, n, { encounter: to('urn:uuid:visit') })),
+          ),
+        update: () => write(() => server.put({ ...lab(reference, n + 1), id: result.id ?? 'none' })),
+        delete: () => server.call('DELETE', `Observation/${result.id}`),
+        withhold: () => chart.withhold(fromHex(result.id ?? '')).catch(() => undefined),
+        repeat: () =>
+          write(() =>
+            server.put(lab(reference, step, { identifier }), `Observation?identifier=${i}-${n % 3}`),
+          ),
+      };
+      if (kind !== 'withhold' || result.id?.length === 64) await actions[kind]();
+      const searches = [
+        `code=${CODES[n % 3]}`,
+        `code:not=${CODES[0]}&date=ge2020-01-13&_sort=date&_count=2`,
+        `identifier=urn:lab|${i}-${n % 3}`,
+        `encounter=${stay.id}`,
+      ];
+      for (const address of [
+        ...searches.map((search) => `Observation?patient=${reference}&${search}`),
+        `${reference}/Encounter`,
+        `Observation/${result.id}`,
+        reference,
+      ]) {
+        const [whole] = await on('whole', () => server.get(address));
+        const [part, isWhole] = await on('part', () => server.get(address));
+        expect(comparable(part), `${kind} ${n}: ${address}`).toEqual(comparable(whole));
+        parts += Number(!isWhole);
+      }
+    }
+    expect(parts).toBeGreaterThan(plan.length * 5);
+    expect(hospital.failures).toEqual([]);
+  },
+);
+
+it('opens only what a search finds, and what a write refers to', async () => {
+  const { id: patient, reference } = await hospital.admit('Long');
+  await hospital.consultant.chart({ patient }).import(exportFile('Long', 0, 30));
+  const [stay] = responseResources(await server.get(`${reference}/Encounter`));
+  const encounter = to(`Encounter/${stay?.id}`);
+  const openedBy = async (request: () => Promise<FhirTestResponse>): Promise<number> => {
+    const open = vi.spyOn(ChartCache.prototype, 'view');
+    const [{ status }, isWhole] = await on('part', async () => {
+      const answer = await request();
+      await server.get(reference);
+      return answer;
+    });
+    expect([status < 300, isWhole, open.mock.calls]).toEqual([true, false, []]);
+    return status;
+  };
+  await openedBy(() => server.get(`Observation?patient=${reference}&code=${CODES[0]}`));
+  expect(await openedBy(() => server.post(lab(reference, 1, { encounter })))).toBe(201);
+  expect(await openedBy(() => server.post(lab(reference, 1, { encounter })))).toBe(200);
+  await openedBy(() => server.transaction(putEntry(lab(reference, 2, { id: 'long', encounter }))));
+  await openedBy(() => server.put(lab(reference, 3, { id: 'long', encounter })));
+  await openedBy(() => server.call('DELETE', 'Observation/long'));
+});
+
+it('serves other patients while a long chart is being indexed', async () => {
+  const other = await hospital.admit('Other');
+  await server.get(other.reference);
+  const { gp, practice, dayNurse, ward } = hospital;
+  const profile = { family: 'Lind', given: 'Slow', birthDate: '1970-02-02', number: 'Slow' };
+  const { patient, card } = await gp.cards.enrol({ profile, team: practice, emergency: false });
+  const subject = `Patient/${toHex(patient)}`;
+  const records = Array.from({ length: 64 }, (_, n) => fhirUploadRecord(lab(subject, n)));
+  await gp.records.upload({ patient, records });
+  const gate = Promise.withResolvers<void>();
+  const openAvailable = server.client.records.openAvailable.bind(server.client.records);
+  vi.spyOn(server.client.records, 'openAvailable').mockImplementation(async (hits, options) => {
+    if (hits.length >= records.length) await gate.promise;
+    return await openAvailable(hits, options);
+  });
+  await dayNurse.carePeriods.admit({ card, team: ward });
+  try {
+    const found = await server.get('Patient?identifier=Other');
+    expect(found.body).toMatchObject({ total: 1, meta: { tag: [{ code: 'complete' }] } });
+    expect(await server.put(lab(other.reference, 1, { id: 'meanwhile' }))).toMatchObject({ status: 201 });
+    expect(await server.get('Observation/meanwhile')).toMatchObject({ status: 200 });
+    const waiting = [server.total('Patient?identifier=Slow'), server.total(`${subject}/Observation`)];
+    gate.resolve();
+    expect(await Promise.all(waiting)).toEqual([1, records.length]);
+  } finally {
+    gate.resolve();
+  }
+});
