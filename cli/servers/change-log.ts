@@ -6,6 +6,7 @@ import assert from 'node:assert';
 import type { SQLInputValue } from 'node:sqlite';
 import type { SqliteFile } from '#servers/hl7';
 
+/** The repair of a damaged file knows this name too. */
 const LOG = 'backup_changes';
 /** Bounds the log while the backup disk is away. A copy that is further behind must be made again. */
 const ENTRIES_MAX = 1_000_000;
@@ -89,11 +90,13 @@ export class ChangeLog {
 
 /** Reads rows so that they can be written again unchanged. */
 export function exactRows(file: SqliteFile, sql: string, ...values: Row): Row[] {
-  // The comment keeps these settings off a statement that the file has cached for its owner.
-  const statement = file.statement(`/* replica */ ${sql}`);
-  statement.setReadBigInts(true);
-  statement.setReturnArrays(true);
-  return statement.all(...values).map((row) => Object.values(row));
+  return file.guard(() => {
+    // The comment keeps these settings off a statement that the file has cached for its owner.
+    const statement = file.statement(`/* replica */ ${sql}`);
+    statement.setReadBigInts(true);
+    statement.setReturnArrays(true);
+    return statement.all(...values).map((row) => Object.values(row));
+  });
 }
 
 function describeTable(file: SqliteFile, name: string): Table {

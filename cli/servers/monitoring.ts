@@ -123,10 +123,12 @@ export function gatewayMonitor(
   return {
     metrics: () => metrics,
     problems() {
-      const code = institution.gateway.queueFailure;
-      return code === null
-        ? []
-        : [{ state: 'failed', text: `Readings cannot be saved (${code}). Check the disk.` }];
+      const { queueFailure: code, file } = institution.gateway;
+      if (code !== null)
+        return [{ state: 'failed', text: `Readings cannot be saved (${code}). Check the disk.` }];
+      if (file.damagedCopy === undefined) return [];
+      const text = `The queue was damaged, and has been repaired. The log's "damaged" events count the lost readings. Check the disk, then delete ${file.damagedCopy}.`;
+      return [{ state: 'warning', text }];
     },
   };
 }

@@ -97,6 +97,8 @@ export type EnrolmentEvent = { readonly enrolment: string } & (
   | { readonly kind: 'ended'; readonly givenUp: number }
   /** The enrolment cannot write readings measured from `at` on, unless it is extended. */
   | { readonly kind: 'expiring'; readonly at: string }
+  /** The queue was damaged, and `readings` unsent readings are lost. The others are sent. */
+  | { readonly kind: 'damaged'; readonly readings: number }
   /** The network was restored from backups, and `readings` readings are sent again. */
   | { readonly kind: 'network-restarted'; readonly readings: number }
 );
@@ -313,7 +315,11 @@ export class Gateway {
 
   /** Compacts the days that are due now, uploads the result, and reports enrolments that will expire. */
   compact(): void {
-    this.#each((lane) => lane.compact(this.#clock.now()));
+    this.#each((lane) => {
+      const readings = lane.queue.takeLoss();
+      if (readings) this.#onEnrolment({ kind: 'damaged', enrolment: lane.name, readings });
+      lane.compact(this.#clock.now());
+    });
     for (const [enrolment, lane] of this.#lanes) {
       const endMs = lane.takeReminder(this.#clock.now());
       if (endMs !== undefined)

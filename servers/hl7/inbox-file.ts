@@ -16,6 +16,7 @@ const SCHEMA = `
 
 export class InboxFile extends SqliteFile {
   readonly #keys: DraftKeys;
+  readonly #sealedSecret: Uint8Array;
   /** Whether the write-ahead log may hold deleted content, as it can after a crash. */
   #hasDeleted = true;
 
@@ -24,19 +25,22 @@ export class InboxFile extends SqliteFile {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     super(join(directory, 'inbox.sqlite'), SCHEMA);
     try {
+      this.repairWhenDamaged(() => undefined);
       // The inbox has its own secret, so replacing the account's keys requires resealing only that secret.
       const candidates = [person, ...(person.former ?? [])].map(({ root, id }) => draftKeys(root, id));
       const [row] = this.all<{ box: Uint8Array }>('SELECT box FROM secret');
       const secret = row === undefined ? randomBytes(32) : unsealFile(candidates, SECRET_NAME, row.box);
-      this.run(
-        'INSERT OR REPLACE INTO secret VALUES (1, ?)',
-        sealFile(draftKeys(person.root, person.id), SECRET_NAME, secret),
-      );
+      this.#sealedSecret = sealFile(draftKeys(person.root, person.id), SECRET_NAME, secret);
+      this.saveSecret();
       this.#keys = draftKeys(secret, person.id);
     } catch (error) {
       this.close();
       throw error;
     }
+  }
+
+  saveSecret(): void {
+    this.run('INSERT OR REPLACE INTO secret VALUES (1, ?)', this.#sealedSecret);
   }
 
   /** Runs `work` in a new transaction, or in the current one if there is one. */

@@ -14,6 +14,8 @@ const CONNECTIONS_MAX = 32;
  * Timeout for an unfinished frame. Idle connections have no timeout, because senders keep them open for days.
  */
 const FRAME_MS_MAX = 120_000;
+/** How long a connection must have been silent before it gives way to a new one. */
+const IDLE_MS_MIN = 10_000;
 const HANDSHAKE_MS_MAX = 10_000;
 const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 };
 
@@ -78,18 +80,15 @@ export interface MllpServerInit {
 export class MllpServer {
   readonly #init: MllpServerInit;
   readonly #sockets = new Set<Socket>();
+  /** When each connection last sent anything, by `peerOf`. */
+  readonly #heardMs = new Map<string, number>();
   readonly #server: Server;
 
   constructor(init: MllpServerInit) {
     this.#init = init;
     const serve = (socket: Socket): void => void this.#serve(socket);
     this.#server = init.tls ? secureServer(init.tls, init, serve) : createServer(SOCKET_OPTIONS, serve);
-    this.#server.maxConnections = CONNECTIONS_MAX;
-    this.#server.on('drop', (peer) => init.onDropped(peer?.remoteAddress, 'too-many'));
-    this.#server.on('connection', (socket) => {
-      this.#sockets.add(socket);
-      socket.once('close', () => this.#sockets.delete(socket));
-    });
+    this.#server.prependListener('connection', (socket) => this.#accept(socket));
   }
 
   /** @returns the port */
@@ -105,19 +104,47 @@ export class MllpServer {
     await closed;
   }
 
+  /** At the limit, a sender that leaks connections loses its own quietest one, and so shuts nobody out. */
+  #accept(socket: Socket): void {
+    const { senders, onDropped } = this.#init;
+    const open = [...this.#sockets].filter(({ destroyed }) => !destroyed);
+    if (open.length >= CONNECTIONS_MAX) {
+      const isAllowed = isListed(senders, socket);
+      const [most = []] = [...Map.groupBy(open, ({ remoteAddress }) => remoteAddress).values()].toSorted(
+        (a, b) => b.length - a.length,
+      );
+      const heardMs = (one: Socket): number => this.#heardMs.get(peerOf(one)) ?? Infinity;
+      const [quietest] = most.toSorted((a, b) => heardMs(a) - heardMs(b));
+      const isIdle = quietest && most.length > 1 && heardMs(quietest) < Date.now() - IDLE_MS_MIN;
+      const dropped = isAllowed && isIdle ? quietest : socket;
+      onDropped(dropped.remoteAddress, 'too-many');
+      dropped.destroy();
+      if (dropped === socket) return;
+    }
+    const peer = peerOf(socket);
+    this.#sockets.add(socket);
+    this.#heardMs.set(peer, Date.now());
+    socket.once('close', () => {
+      this.#sockets.delete(socket);
+      this.#heardMs.delete(peer);
+    });
+  }
+
   async #serve(socket: Socket): Promise<void> {
     const { senders, receive, onDropped } = this.#init;
-    const { remoteAddress = '', remoteFamily } = socket;
+    if (socket.destroyed) return;
+    const { remoteAddress = '' } = socket;
+    const [heardMs, peer] = [this.#heardMs, peerOf(socket)];
     const drop = (reason: DropReason): void => {
       onDropped(remoteAddress, reason);
       socket.destroy();
     };
-    if (senders?.check(remoteAddress, remoteFamily === 'IPv6' ? 'ipv6' : 'ipv4') === false)
-      return drop('not-allowed');
+    if (!isListed(senders, socket)) return drop('not-allowed');
     const reader = new FrameReader();
     const deadline = setTimeout(() => reader.isInFrame && drop('timed-out'), FRAME_MS_MAX);
     async function* answers(): AsyncGenerator<Uint8Array> {
       for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
+        if (heardMs.has(peer)) heardMs.set(peer, Date.now());
         if (!reader.isInFrame) deadline.refresh();
         for (const frame of reader.read(chunk as Buffer)) {
           if (socket.destroyed) return;
@@ -142,6 +169,12 @@ export class MllpServer {
     }
   }
 }
+
+/** Names a connection. A TLS socket is another object than the one that was accepted. */
+const peerOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`;
+
+const isListed = (senders: BlockList | undefined, { remoteAddress = '', remoteFamily }: Socket): boolean =>
+  senders?.check(remoteAddress, remoteFamily === 'IPv6' ? 'ipv6' : 'ipv4') !== false;
 
 function secureServer(tls: MllpTls, { onDropped }: MllpServerInit, serve: (socket: Socket) => void): Server {
   const ca = tls.ca === undefined ? undefined : trustAnchors(tls.ca);

@@ -15,6 +15,8 @@ interface MonitorInit {
   readonly arrivals: ArrivalLists;
   readonly alarm: Pick<UrgentAlarm, 'isFailing'>;
   readonly reporter: Pick<HeldReporter, 'problem'>;
+  /** The warning about an earlier inbox that has vanished. */
+  readonly loss?: () => string | undefined;
   readonly certificate?: { readonly current: { startsAtMs: number; expiresAtMs: number } } | undefined;
 }
 
@@ -45,6 +47,9 @@ export class Hl7Monitor implements Monitored {
       !feed.census.isComplete &&
         'The details of some patients in care cannot be read, so their messages do not match.',
       ...arrivals.problems,
+      inbox.file.damagedCopy &&
+        `The HL7 inbox was damaged, and has been repaired. Check the disk, and have the senders repeat the messages that are held as unreadable. Then delete ${inbox.file.damagedCopy}.`,
+      this.#init.loss?.(),
       reporter.problem,
     ];
     return [

@@ -207,7 +207,7 @@ async function diskDiagnostic({ dataDir }: Config): Promise<Diagnostic> {
     state: 'failed',
     text,
     safe: 'Committed data is safe; the node refuses uploads until there is space.',
-    mend: 'Free some space or enlarge the volume. Do not delete anything in the data directory.',
+    mend: 'Free some space or enlarge the volume. A volume that is out of inodes (df -i) counts as full. Do not delete anything in the data directory.',
   };
 }
 

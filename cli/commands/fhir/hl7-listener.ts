@@ -13,6 +13,8 @@ import { jsonLine, UsageError, type CliIo, type CommandArgs, type OptionSpec } f
 import { readSmallFile } from '../../files/small-file.ts';
 import { localCodesOption } from '../../local-codes.ts';
 import { openCertificate } from '../../servers/certificate.ts';
+import { namingDirectory } from './disk-failure.ts';
+import { watchInbox } from './vanished-inbox.ts';
 
 const group = 'HL7 v2 (see docs/HL7.md):';
 const PARK_DAYS_DEFAULT = 14;
@@ -78,6 +80,8 @@ interface Hl7Options {
   readonly wards: Wards | undefined;
   readonly parkDays: number;
   readonly directory: string;
+  /** Where the server notes that it has an inbox. */
+  readonly noteDirectory: string | undefined;
   readonly webhook: string | undefined;
   readonly settings: Hl7Settings;
   readonly localCodes: LocalCodes | undefined;
@@ -136,6 +140,7 @@ export function readHl7Options(args: CommandArgs): Hl7Options | undefined {
     parkDays: options.integer('hl7-park-days', { min: 1, max: 366 }) ?? PARK_DAYS_DEFAULT,
     webhook: parseWebhook(options.text('hl7-alert-url')),
     directory: options.requiredPath('hl7-inbox'),
+    noteDirectory: options.path('index') ?? args.io.stateDir,
     localCodes: localCodesOption(args),
     settings: {
       zone,
@@ -213,7 +218,7 @@ function parseSenders(allowed: readonly string[]): BlockList {
 }
 
 export async function openHl7Listener(
-  { directory, settings, localCodes, webhook, wards, parkDays, ...address }: Hl7Options,
+  { directory, noteDirectory, settings, localCodes, webhook, wards, parkDays, ...address }: Hl7Options,
   backend: { readonly router: FhirRouter; readonly repository: FhirRepository },
   io: CliIo,
 ): Promise<Hl7Listener> {
@@ -229,7 +234,9 @@ export async function openHl7Listener(
   } = await import('#servers/hl7');
   // An account uses one client for all its patients.
   const client = backend.repository.account.clientFor('');
+  const watch = watchInbox(directory, noteDirectory, io);
   const inbox = await openInbox(directory, client);
+  watch.noteOpened();
   const onEvent = (event: object): void => io.err(jsonLine(event));
   const init = {
     ...backend,
@@ -245,7 +252,15 @@ export async function openHl7Listener(
   const [arrivals, alarm] = [new ArrivalLists(feed, init), new UrgentAlarm({ inbox, onEvent, webhook })];
   const certificate = address.tls?.certificate;
   const reporter = new HeldReporter(feed, init);
-  const monitor = new Hl7Monitor({ feed, inbox, arrivals, alarm, reporter, certificate });
+  const monitor = new Hl7Monitor({
+    feed,
+    inbox,
+    arrivals,
+    alarm,
+    reporter,
+    certificate,
+    loss: watch.warning,
+  });
   const server = new MllpServer({
     ...address,
     receive: (message) => feed.intake.receive(message),
@@ -296,6 +311,6 @@ async function openInbox(directory: string, { keys }: PhrClient): Promise<Inbox>
     if (error instanceof CryptoError)
       throw new UsageError(`this account cannot decrypt --hl7-inbox: ${advice}`);
     if (hl7.isFileInUse(error)) throw new UsageError(`--hl7-inbox is in use: ${advice}`);
-    throw error;
+    throw namingDirectory(error, '--hl7-inbox', directory);
   }
 }

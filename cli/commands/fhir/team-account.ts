@@ -4,6 +4,7 @@ import { CryptoError } from '#crypto';
 import type { TeamAccount } from '#servers/fhir';
 import type { PhrClient } from '#client/sdk';
 import { jsonLine, UsageError, type CommandArgs } from '../../command.ts';
+import { namingDirectory } from './disk-failure.ts';
 
 const INDEX_FILE = 'index.sqlite';
 const PROGRESS_EVERY_MS = 10_000;
@@ -39,6 +40,6 @@ export async function openTeamAccount(
       throw new UsageError(
         `the index is damaged: delete ${INDEX_FILE}* in --index, and the server rebuilds it`,
       );
-    throw error;
+    throw namingDirectory(error, '--index', directory);
   }
 }

@@ -5,10 +5,11 @@ import { promisify } from 'node:util';
 import { unzip } from 'node:zlib';
 import { strictDecoder } from '#base';
 import { utf8 } from '#crypto';
-import { convertFhirXml } from '#client/clinical';
+import { convertFhirXml, RecordsError } from '#client/clinical';
 import { readBody } from '../../local-server.ts';
 import { FhirError, fhirError } from '../fhir-error.ts';
 import type { FhirRequest } from '../request-response.ts';
+import { nestedTooDeeply } from '../write/resource-draft.ts';
 
 const COMPRESSIONS = new Set(['gzip', 'x-gzip', 'deflate']);
 
@@ -47,7 +48,9 @@ export async function withJsonBody(request: FhirRequest): Promise<FhirRequest> {
     const header: FhirRequest['header'] = (name) =>
       name === 'content-type' ? 'application/fhir+json' : request.header(name);
     return { ...request, body: await convertFhirXml([body]), header };
-  } catch {
+  } catch (error) {
+    if (error instanceof RecordsError && error.code === 'too-large' && 'depthMax' in error.facts)
+      throw nestedTooDeeply();
     throw fhirError(
       400,
       'structure',

@@ -12,7 +12,7 @@ import { exactJsonNumber } from './exact-json.ts';
 import type { OutcomeIssue } from '../fhir-error.ts';
 
 const ISSUES_MAX = 50;
-const DEPTH_MAX = 32;
+export const DEPTH_MAX = 32;
 /** Inherited elements, which the table does not list: those of every element, and those of every resource. */
 const EVERYWHERE = new Set(['id', 'extension', 'modifierExtension', 'fhir_comments']);
 const OF_RESOURCES = new Set(['resourceType', 'meta', 'implicitRules', 'language', 'text', 'contained']);

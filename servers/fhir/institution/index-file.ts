@@ -3,6 +3,7 @@
  * the keys, the file shows how many patients and terms there are, and which patients share a term.
  */
 import { createHmac } from 'node:crypto';
+import { rmSync } from 'node:fs';
 import { draftKeys, draftSlot, toHex, utf8, type DraftKeys } from '#crypto';
 import { JUDGED_KEYWORD } from '#client/clinical';
 import type { PhrClient } from '#client/sdk';
@@ -46,6 +47,15 @@ export class IndexFile<Rows> {
       if (this.#database.get('SELECT 1 FROM owner WHERE fingerprint = ?', fingerprint) !== undefined) return;
       this.#database.exec('DELETE FROM owner; DELETE FROM boxes; DELETE FROM terms');
       this.#database.run('INSERT INTO owner VALUES (?)', fingerprint);
+    });
+  }
+
+  /** From now on, the file repairs a damaged page. @param onLoss is called if that has cost rows */
+  repairWhenDamaged(onLoss: () => void): void {
+    this.#database.repairWhenDamaged((lossy) => {
+      const { damagedCopy } = this.#database;
+      if (damagedCopy !== undefined) rmSync(damagedCopy);
+      if (lossy.length > 0) onLoss();
     });
   }
 
@@ -97,8 +107,7 @@ export class IndexFile<Rows> {
 
   namesWith(term: string): string[] {
     return this.#database
-      .statement('SELECT slot FROM terms WHERE term = ?')
-      .all(this.#hash(`term ${term}`))
+      .all('SELECT slot FROM terms WHERE term = ?', this.#hash(`term ${term}`))
       .flatMap((row) => this.#names.get(String(row['slot'])) ?? []);
   }
 

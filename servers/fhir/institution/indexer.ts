@@ -62,6 +62,11 @@ export class Indexer {
 
   constructor(init: IndexerInit) {
     this.#init = init;
+    init.index.repairWhenDamaged(() => {
+      this.enqueue([...init.index.patients.keys()]);
+      // The lookup that met the damage must not be answered from what is left.
+      throw indexBehind('the index was damaged, and is being built again');
+    });
     void this.#poll(false);
   }
 

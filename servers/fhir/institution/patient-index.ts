@@ -195,6 +195,17 @@ export class PatientIndex {
     this.#note(patient, entry);
   }
 
+  /** @param onLoss is called once every record is marked to be read again, because a repair has lost rows */
+  repairWhenDamaged(onLoss: () => void): void {
+    this.#file.repairWhenDamaged(() => {
+      const all = [...this.#patients].map(
+        ([patient, entry]) => [patient, { ...entry, isStale: true, mustReread: true }] as const,
+      );
+      if (this.#cursor) this.advance(this.#cursor, [], new Map(all));
+      onLoss();
+    });
+  }
+
   close(): void {
     this.#file.close();
   }

@@ -1,11 +1,18 @@
 /** Parses and validates the resource in a write request before it is stored. */
-import { isObject, parseReference, textOf, type JsonObject, type Resource } from '#client/clinical';
+import {
+  isNestedTooDeeply,
+  isObject,
+  parseReference,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
 import { isSubsetted, withoutServerTags } from './meta-tags.ts';
 import { canonicalJson, parseExactJson } from '../format/exact-json.ts';
 import { FhirError, fhirError, type OutcomeIssue } from '../fhir-error.ts';
 import { isSupportedType } from '../search/parameters.ts';
-import { validateStructure } from '../format/structure.ts';
+import { DEPTH_MAX, validateStructure } from '../format/structure.ts';
 import type { ResourceView } from '../account/resource-view.ts';
 
 export const RESOURCE_ID = /^[A-Za-z0-9.-]{1,64}$/;
@@ -29,11 +36,15 @@ export interface ResourceDraft {
   readonly place: string;
 }
 
+export const nestedTooDeeply = (): FhirError =>
+  fhirError(400, 'too-costly', `the body is nested too deeply: a resource may have ${DEPTH_MAX} levels`);
+
 /** @throws FhirError */
 export function parseJsonBody(body: Uint8Array): unknown {
   try {
     return parseExactJson(new TextDecoder('utf-8', { fatal: true }).decode(body));
   } catch {
+    if (isNestedTooDeeply(body)) throw nestedTooDeeply();
     throw fhirError(400, 'structure', 'the body is not valid JSON');
   }
 }

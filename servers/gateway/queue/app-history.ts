@@ -109,7 +109,9 @@ export class AppHistory {
   #read(name: string): string | undefined {
     const sql = 'SELECT box FROM app_history WHERE lane = ? AND name = ?';
     const box = this.#file.get(sql, this.#lane, this.#cipher.pseudonym(name))?.['box'];
-    return box instanceof Uint8Array ? String(this.#cipher.open(`history:${name}`, box)) : undefined;
+    // Without a damaged row, an app's repeated readings are taken once more.
+    const text = box instanceof Uint8Array ? this.#cipher.tryOpen(`history:${name}`, box) : undefined;
+    return typeof text === 'string' ? text : undefined;
   }
 
   #write(name: string, text: string, expiresMs: number): void {

@@ -79,9 +79,19 @@ export class QueueDatabase extends SqliteFile {
   /** @throws GatewayError `already-running` when another process has the file open, `queue-failed` */
   constructor(file: string) {
     try {
-      super(file, `${SCHEMA} BEGIN IMMEDIATE; INSERT OR IGNORE INTO meta VALUES ('opened', 1); COMMIT`);
+      super(file, SCHEMA);
+      this.repairWhenDamaged((lossy) => {
+        if (lossy.length > 0) for (const lane of this.lanes()) this.setNumber(`${lane}:damaged`, 1);
+      });
     } catch (cause) {
-      throw new GatewayError(isFileInUse(cause) ? 'already-running' : 'queue-failed', {}, { cause });
+      throw failureToOpen(cause);
+    }
+    try {
+      // A write takes the lock that keeps other processes out.
+      this.setNumber('opened', 1);
+    } catch (cause) {
+      this.close();
+      throw failureToOpen(cause);
     }
   }
 
@@ -92,7 +102,9 @@ export class QueueDatabase extends SqliteFile {
   static markRestored(file: string): void {
     const queue = new QueueDatabase(file);
     try {
-      queue.transaction(() => queue.run("UPDATE objects SET state = 'sending' WHERE state = 'ready'"));
+      queue.run("UPDATE objects SET state = 'sending' WHERE state = 'ready'");
+    } catch (cause) {
+      throw failureToOpen(cause);
     } finally {
       queue.close();
     }
@@ -187,7 +199,7 @@ export class QueueDatabase extends SqliteFile {
       const { readings } = this.unsentOf(lane);
       for (const table of ['counters', 'gaps', 'intake', 'objects', 'app_history'] as const)
         this.run(`DELETE FROM ${table} WHERE lane = ?`, lane);
-      for (const name of ['height', 'anchored'])
+      for (const name of ['height', 'anchored', 'damaged'])
         this.run('DELETE FROM meta WHERE name = ?', `${lane}:${name}`);
       return readings;
     });
@@ -198,3 +210,6 @@ export class QueueDatabase extends SqliteFile {
     return Number(this.get(sql, ...values)?.['n'] ?? 0);
   }
 }
+
+const failureToOpen = (cause: unknown): GatewayError =>
+  new GatewayError(isFileInUse(cause) ? 'already-running' : 'queue-failed', {}, { cause });

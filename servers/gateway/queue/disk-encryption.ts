@@ -33,11 +33,26 @@ export class DiskCipher {
   /** @throws GatewayError `disk-damaged` */
   open(place: string, box: Uint8Array): unknown {
     try {
-      const cipher = xchacha20poly1305(this.#key, box.subarray(0, NONCE_BYTES), utf8(place));
-      return decode(cipher.decrypt(box.subarray(NONCE_BYTES)), PLAINTEXT_BYTES_MAX);
+      return decode(this.#decrypt(place, box), PLAINTEXT_BYTES_MAX);
     } catch (cause) {
       throw new GatewayError('disk-damaged', { place: place.split(':')[0] ?? '' }, { cause });
     }
+  }
+
+  /** Like `open`, but undefined for a box that fails its authentication, which no retry can mend. */
+  tryOpen(place: string, box: Uint8Array): unknown {
+    let plaintext: Uint8Array;
+    try {
+      plaintext = this.#decrypt(place, box);
+    } catch {
+      return undefined;
+    }
+    return decode(plaintext, PLAINTEXT_BYTES_MAX);
+  }
+
+  #decrypt(place: string, box: Uint8Array): Uint8Array {
+    const cipher = xchacha20poly1305(this.#key, box.subarray(0, NONCE_BYTES), utf8(place));
+    return cipher.decrypt(box.subarray(NONCE_BYTES));
   }
 
   /** A stable pseudonym of 32 hex digits for a name that must not be stored on disk. */

@@ -24,8 +24,11 @@ export const QUEUE_BYTES_MAX = 8 * 1024 * 1024 * 1024;
 const STATES = ['ready', 'sending', 'anchored', 'provisional', 'replacing', 'merged'] as const;
 export type QueuedObjectState = (typeof STATES)[number];
 
-/** The numbers stored for each lane. `repaired` is the last term for which lost objects were requeued. */
-type LaneNumber = 'height' | 'term' | 'anchored' | 'repaired';
+/**
+ * The numbers stored for each lane. `repaired` is the last term for which lost objects were requeued.
+ * `damaged` is 1 from the loss of a row until `takeLoss`.
+ */
+type LaneNumber = 'height' | 'term' | 'anchored' | 'repaired' | 'damaged';
 
 export interface QueuedObject {
   readonly seq: number;
@@ -132,10 +135,31 @@ export class EnrolmentQueue {
   intake(limit: number): { seq: number; entry: IntakeEntry }[] {
     return this.#file
       .all('SELECT seq, box FROM intake WHERE lane = ? ORDER BY seq LIMIT ?', this.lane, limit)
-      .map((row) => ({
-        seq: Number(row['seq']),
-        entry: decodeIntakeEntry(this.#seal.open('intake', bytesOf(row['box']))),
-      }));
+      .flatMap((row) => {
+        const content = this.#open('intake', 'intake', row);
+        return content === undefined ? [] : { seq: Number(row['seq']), entry: decodeIntakeEntry(content) };
+      });
+  }
+
+  /** After damage, counts the waiting readings again. @returns how many are gone, or undefined if nothing was damaged */
+  takeLoss(): number | undefined {
+    if (this.number('damaged') !== 1) return undefined;
+    const counts = new Map<string, number>();
+    const count = (source: string, readings: number): void =>
+      void counts.set(source, (counts.get(source) ?? 0) + readings);
+    for (const { entry } of this.intake(-1)) count(entry.source, entry.readings.length);
+    const unsent = "SELECT seq FROM objects WHERE lane = ? AND state IN ('ready', 'sending')";
+    for (const { seq } of this.#file.all<{ seq: number }>(unsent, this.lane)) {
+      const object = this.at(seq)?.object;
+      if (object) count(object.stream.source, object.samples.length);
+    }
+    return this.transaction(() => {
+      const { readings } = this.#file.unsentOf(this.lane);
+      this.#file.run('UPDATE counters SET waiting = 0 WHERE lane = ?', this.lane);
+      for (const [source, waiting] of counts) this.addWaiting({ source }, waiting);
+      this.setNumber('damaged', 0);
+      return Math.max(0, readings - this.#file.unsentOf(this.lane).readings);
+    });
   }
 
   /** Deletes the messages up to `seq`, which are now in objects. Call it within a transaction. */
@@ -329,7 +353,7 @@ export class EnrolmentQueue {
   }
 
   /** Changes the count of the readings that the ledger does not have yet. Call it within a transaction. */
-  addWaiting({ source }: ReadingStream, readings: number): void {
+  addWaiting({ source }: Pick<ReadingStream, 'source'>, readings: number): void {
     this.#file.run(
       'UPDATE counters SET waiting = max(0, waiting + ?) WHERE lane = ? AND source = ?',
       readings,
@@ -374,11 +398,22 @@ export class EnrolmentQueue {
   }
 
   #objects(sql: string, ...values: (string | number)[]): QueuedObject[] {
-    return this.#file.all(sql, ...values).map((row) => this.#objectOf(row));
+    return this.#file.all(sql, ...values).flatMap((row) => this.#objectOf(row) ?? []);
   }
 
-  #objectOf(row: Record<string, unknown>): QueuedObject {
+  /** Deletes a row that cannot be decrypted, because it would stop the lane for ever. The lane's name vouches for the key. */
+  #open(table: 'intake' | 'objects', place: string, row: Record<string, unknown>): unknown {
+    const content = this.#seal.tryOpen(place, bytesOf(row['box']));
+    if (content !== undefined) return content;
+    this.setNumber('damaged', 1);
+    this.#file.run(`DELETE FROM ${table} WHERE seq = ?`, Number(row['seq']));
+    return undefined;
+  }
+
+  #objectOf(row: Record<string, unknown>): QueuedObject | undefined {
     const nonce = bytesOf(row['nonce']);
+    const content = this.#open('objects', `object:${toHex(nonce)}`, row);
+    if (content === undefined) return undefined;
     return {
       seq: Number(row['seq']),
       nonce,
@@ -387,7 +422,7 @@ export class EnrolmentQueue {
       state: STATES.find((one) => one === row['state']) ?? 'anchored',
       month: String(row['month']),
       header: typeof row['header'] === 'string' ? parseLink(row['header']) : null,
-      object: decodeStreamObject(this.#seal.open(`object:${toHex(nonce)}`, bytesOf(row['box']))),
+      object: decodeStreamObject(content),
     };
   }
 }

@@ -1,7 +1,8 @@
+import { once } from 'node:events';
 import { BlockList, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { rootCertificates } from 'node:tls';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { Hl7Error, MESSAGE_BYTES_MAX, peekHeader } from '#client/clinical/hl7';
 import { acknowledgement } from '../../../../servers/hl7/acknowledgement.ts';
 import { FrameReader, MllpServer } from '../../../../servers/hl7/mllp.ts';
@@ -54,6 +55,25 @@ it('closes the connection for other protocols and for unlisted senders', async (
   expect(await exchange(framed('a'), senders)).toBe('not-allowed');
   senders.addAddress('127.0.0.1');
   expect(await exchange(framed('a'), senders)).toBe(framed('a'));
+});
+
+it('lets a new sender in by closing a connection that another has leaked', async () => {
+  const dropped: string[] = [];
+  const onDropped = (_: unknown, reason: string): void => void dropped.push(reason);
+  const server = new MllpServer({ host: '127.0.0.1', port: 0, receive: (bytes) => bytes, onDropped });
+  onTestFinished(() => server.stop());
+  onTestFinished(() => void vi.useRealTimers());
+  const port = await server.start();
+  const send = (): Promise<string> => text(connect(port, '127.0.0.1').end(framed('a'))).catch(() => '');
+  vi.setSystemTime(Date.now());
+  for (let i = 0; i < 32; i += 1) {
+    const leaked = connect(port, '127.0.0.1').on('error', () => undefined);
+    leaked.write(framed('a'));
+    await once(leaked, 'data');
+  }
+  expect(await send()).toBe('');
+  vi.setSystemTime(Date.now() + 60_000);
+  expect([await send(), dropped]).toEqual([framed('a'), ['too-many', 'too-many']]);
 });
 
 it('takes no file of authorities without a certificate', () => {
