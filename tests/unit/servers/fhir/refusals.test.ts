@@ -74,6 +74,7 @@ async function serve(changes = {}, notify = {}) {
     registration: { register: accept, finish() {} },
     directory: {
       follow: async () => undefined,
+      settle: async () => undefined,
       serves: async (patient, caller) => (await patients(caller)).includes(patient),
       scopeOf: () => 'full',
       holders: async () => [ANN, BEN],
