@@ -334,12 +334,15 @@ export class Hl7Feed {
       } catch (error) {
         const reason = this.#reasonFor(error);
         // Retry the messages one at a time to find out which of them the server rejects.
-        if (size > 1 && (reason === 'failed' || reason === 'erased')) size = 1;
+        if (size > 1 && ['failed', 'erased', 'unreadable'].includes(reason)) size = 1;
         else {
           const concernsAll = OUTAGES.includes(reason);
           const held = group.splice(0, concernsAll ? group.length : 1);
           this.#place([...held, ...(concernsAll ? later : [])].map((one) => [one, reason]));
-          for (const { entry } of held) inbox.patients.setSubject(entry.id, patient);
+          for (const { entry } of held) {
+            inbox.patients.setSubject(entry.id, patient);
+            if (reason === 'unreadable') inbox.allowRepeat(entry.id);
+          }
         }
       }
     }

@@ -32,6 +32,8 @@ import { mayBeSame, type Census } from './census.ts';
 import { planOnChart, type DraftOn, type StoredChart } from './concerned.ts';
 import type { Hl7FeedInit } from './feed-init.ts';
 import { Hold } from './hold.ts';
+import type { Inbox } from './inbox.ts';
+import { keepUnusedFiles, storeFiles } from './large-files.ts';
 import { withPriorNumbers } from './triage.ts';
 
 const BASE = 'http://hl7.invalid/fhir';
@@ -53,12 +55,14 @@ export class Filing {
   readonly #router: FhirRouter;
   readonly #caller: Pick<FhirRequest, 'access' | 'base' | 'publicBase' | 'signal'>;
   readonly #census: Census;
+  readonly #inbox: Inbox;
 
-  constructor({ router, repository }: Hl7FeedInit, census: Census, signal: AbortSignal) {
+  constructor({ router, repository, inbox }: Hl7FeedInit, census: Census, signal: AbortSignal) {
     this.#router = router;
     this.#caller = { access: FEED_ACCESS, base: BASE, publicBase: BASE, signal };
     this.records = new RecordSet(repository, this.#caller);
     this.#census = census;
+    this.#inbox = inbox;
   }
 
   /**
@@ -70,6 +74,9 @@ export class Filing {
     const { planned, stored } = await planOnChart(this.records, patient, messages, (resources, draftOn) =>
       this.#plan(patient, messages, { stored: resources, draftOn }, decision),
     );
+    const client = this.records.repository.account.clientFor(patient);
+    const options = { ...this.#caller, reports: 'on-disclosure' } as const;
+    await storeFiles({ client, inbox: this.#inbox }, patient, { ...planned, stored }, options);
     await this.#commit(planned.changes, stored);
     return planned.count;
   }
@@ -90,6 +97,7 @@ export class Filing {
         noteBirthOrder(draft, message);
         applyMessage(draft, message, decision?.overrule);
         labelRestricted(draft);
+        keepUnusedFiles(draft, message);
       } catch (error) {
         if (count > 0 && (error instanceof Hold || error instanceof Hl7Conflict)) break;
         throw error;

@@ -25,7 +25,7 @@ export const HOLD_TEXTS = {
   delayed: 'it has an urgent result, and has waited for over two minutes to be filed',
   failed: 'storing it failed; the server’s log has the code',
   unreadable: 'the server cannot read it',
-  'too-large': 'it is larger than 4 MiB, so only its beginning was saved',
+  'too-large': 'it is too large, so only its beginning was saved',
   'partly-read': 'only a part of it could be added to the patient’s record',
   ...CONFLICT_TEXTS,
 } as const;

@@ -4,8 +4,8 @@ import { createServer, type AddressInfo, type BlockList, type Server, type Socke
 import { pipeline } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
-import { MESSAGE_BYTES_MAX } from '#client/clinical/hl7';
 import { followRenewals, type ServerCertificate } from '../server-certificate.ts';
+import { FRAME_BYTES_MAX } from './large-files.ts';
 import { trustAnchors } from './trust-anchors.ts';
 
 const [START, END, CR] = [0x0b, 0x1c, 0x0d];
@@ -39,10 +39,10 @@ export class FrameReader {
       const end = chunk.indexOf(END, at);
       const part = chunk
         .subarray(at, end < 0 ? undefined : end)
-        .subarray(0, MESSAGE_BYTES_MAX + 1 - this.#length);
+        .subarray(0, FRAME_BYTES_MAX + 1 - this.#length);
       const length = this.#length + part.length;
       if (length > this.#buffer.length)
-        this.#buffer = Buffer.concat([this.#buffer], Math.min(2 * length, MESSAGE_BYTES_MAX + 1));
+        this.#buffer = Buffer.concat([this.#buffer], Math.min(2 * length, FRAME_BYTES_MAX + 1));
       this.#buffer.set(part, this.#length);
       this.#length = length;
       if (end < 0) return;

@@ -1,4 +1,5 @@
 /** Chooses the messages of one round of filing, so that none overtakes an earlier one about the same patient. */
+import { MESSAGE_BYTES_MAX } from '#client/clinical/hl7';
 import type { Census } from './census.ts';
 import type { HoldReason } from './hold.ts';
 import { numberLabels } from './identities.ts';
@@ -49,9 +50,12 @@ export class WriteWindow {
   }
 }
 
+/** A message's large files are not read with it. */
+const textBytes = ({ bytes }: InboxEntry): number => Math.min(bytes, MESSAGE_BYTES_MAX);
+
 export function withinRound(entries: readonly InboxEntry[]): InboxEntry[] {
   let bytes = 0;
-  return entries.filter((entry) => (bytes += entry.bytes) <= ROUND_BYTES_MAX);
+  return entries.filter((entry) => (bytes += textBytes(entry)) <= ROUND_BYTES_MAX);
 }
 
 /**
@@ -72,7 +76,8 @@ export function withEarlier(
   // The loop also visits the messages that it adds, because a merge leads on to the patient's former number.
   for (const reading of round.values())
     for (const entry of isFull ? [] : earlierThan(reading, ROUND_MESSAGES_MAX + 1)) {
-      isFull ||= (bytes += entry.bytes) > ROUND_BYTES_MAX || round.size === due.length + ROUND_MESSAGES_MAX;
+      isFull ||=
+        (bytes += textBytes(entry)) > ROUND_BYTES_MAX || round.size === due.length + ROUND_MESSAGES_MAX;
       if (!isFull) round.set(entry.id, read(entry));
     }
   const [readings, behind] = [[] as Reading[], [] as Outcome[]];

@@ -64,6 +64,11 @@ const [TAIL_PARTS, TAIL_LENGTH] = [16, 256];
 const PART_LENGTH_MIN = 16_000;
 const MIME_HEADER = /^(?:Content-[\w-]+|MIME-Version):[^\n]*$/i;
 
+/** What the listener leaves in the place of a file that it stores apart from its message. */
+export const storedFileText = (url: string, size: number, contentType: string): string =>
+  `${url} ${size} ${contentType}`;
+const STORED_FILE = /^(urn:phr-mesh:file:[\da-f]{64}) (\d{1,9}) (\w+\/[\w-]+)$/;
+
 /** One repetition of OBX-5. */
 interface FilePart {
   readonly subtype: string;
@@ -102,8 +107,11 @@ export function readAttachments(
     else files.push([part]);
   }
   let isDamaged = false;
-  const attachments = files.flatMap((parts) => {
+  const title = conceptText(lines[0].field(3));
+  const attachments = files.flatMap((parts): JsonObject[] => {
     const [first] = parts;
+    const stored = STORED_FILE.exec(first.data);
+    if (stored) return [{ contentType: stored[3], url: stored[1], size: Number(stored[2]), title }];
     const isWord = mayBeWord(first) && signatureOf(first) === undefined;
     const data = base64Of(
       isWord ? 'A' : first.encoding,
@@ -113,7 +121,6 @@ export function readAttachments(
     isDamaged ||= data === undefined || (subtype === 'pdf' && isCutPdf(data));
     const contentType = lookupOwn(MEDIA_TYPES, subtype) ?? 'application/octet-stream';
     if (data === undefined) return [];
-    const title = conceptText(lines[0].field(3));
     const pdf = subtype === 'xml' ? wrappedPdf(data) : undefined;
     return [
       ...(pdf ? [{ contentType: MEDIA_TYPES['pdf'], data: pdf, title }] : []),

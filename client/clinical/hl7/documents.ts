@@ -181,6 +181,8 @@ function readContent(
 
 /** Whether a document has a text or a file, rather than the statement that none was sent. */
 function hasBody(document: JsonObject | undefined): boolean {
+  const [first] = objectsOf(document?.['content']);
+  if (at(first, 'attachment', 'url') !== undefined) return true;
   const data = textOf(at(document, 'content', 'attachment', 'data'));
   // The statement's 42 bytes fill whole groups of base64.
   return data !== undefined && !data.startsWith(toBase64(utf8(NOT_SENT.attachment.title)));

@@ -208,16 +208,16 @@ export function decodeSegments(
   message: Uint8Array,
   charset?: string,
   problems = new Set<string>(),
+  bytesMax = MESSAGE_BYTES_MAX,
 ): [Segment, ...Segment[]] {
-  if (message.length > MESSAGE_BYTES_MAX) throw new Hl7Error('too-large', 'the message is larger than 4 MiB');
+  if (message.length > bytesMax) throw new Hl7Error('too-large', 'the message is larger than 4 MiB');
   const [first = new Uint8Array(), ...lines] = splitSegments(withoutBom(message));
   const context = delimitersOf(first);
   if (context === undefined)
     throw new Hl7Error('segment-sequence', 'the message does not begin with an MSH segment');
   if (declaredDelimiters(first) === undefined)
     problems.add('MSH-2 is invalid, so the usual delimiters were assumed');
-  const delimiters = utf8(context.fieldSeparator + context.getMsh2());
-  if (message.reduce((sum, byte) => sum + Number(delimiters.includes(byte)), 0) > DELIMITERS_MAX)
+  if (countBytes(message, utf8(context.fieldSeparator + context.getMsh2())) > DELIMITERS_MAX)
     throw new Hl7Error('too-large', `the message has more than ${DELIMITERS_MAX} delimiters`);
   const name = charset ?? peekHeader(message)?.at(18) ?? '';
   const declared = { context, decode: decoderFor(name, problems) };
@@ -233,6 +233,13 @@ export function decodeSegments(
     throw new Hl7Error('segment-sequence', 'there is a second MSH segment: send one message at a time');
   // The sender's name is part of stored ids, so the header is always read as declared.
   return [new Segment(first, declared), ...rest];
+}
+
+function countBytes(message: Uint8Array, wanted: Uint8Array): number {
+  let count = 0;
+  for (const byte of new Set(wanted))
+    for (let at = message.indexOf(byte); at >= 0; at = message.indexOf(byte, at + 1)) count += 1;
+  return count;
 }
 
 /** Decodes a stored original. An imported file may have been saved as Unicode, whatever MSH-18 says. */

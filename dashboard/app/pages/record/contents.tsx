@@ -27,7 +27,9 @@ export function Contents({ record, chartRef }: { record: ShownContents; chartRef
       {record.attachments.map((attachment, i) => (
         <Attachment key={`${record.id} ${i}`} attachment={attachment} pageTitle={title} />
       ))}
-      {record.file === null ? null : <StoredFileDownload file={record.file} chartRef={chartRef} />}
+      {record.files.map((file) => (
+        <StoredFileDownload key={file.file} file={file} chartRef={chartRef} />
+      ))}
     </>
   );
 }

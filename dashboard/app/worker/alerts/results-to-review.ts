@@ -214,7 +214,7 @@ export async function withContents<Entry extends WaitingEntry>(
   const { contents, value = entry.read.value } = await openContents(chart, record, { grant, displayContext });
   if (chart.unavailable?.size) return undefined;
   const hasFiles = attachmentsIn(parseRecordResource(record) ?? {}).length > 0;
-  const lacksFile = hasFiles && contents.attachments.length === 0 && contents.file === null;
+  const lacksFile = hasFiles && contents.attachments.length === 0 && contents.files.length === 0;
   return { ...entry, read: { ...entry.read, value }, contents, lacksFile };
 }
 

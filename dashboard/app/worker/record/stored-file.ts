@@ -22,14 +22,12 @@ export interface FileView {
   grant: string;
 }
 
-/** The file that a DocumentReference points to; null if there is none. */
-export function referencedFile(record: OpenedRecord, grant = ''): FileView | null {
-  const [attached] = listAttachedFiles([record]);
-  if (attached === undefined) return null;
-  const { file, title, contentType: mediaType, size: bytes, category, month } = attached;
-  const patient = toHex(record.hit.patient);
-  return { file, title: title.trim(), mediaType, bytes, category, month, patient, grant };
-}
+/** The files that a document or a report points to. */
+export const referencedFiles = (record: OpenedRecord, grant = ''): FileView[] =>
+  listAttachedFiles([record]).map(({ file, title, contentType: mediaType, size: bytes, category, month }) => {
+    const patient = toHex(record.hit.patient);
+    return { file, title: title.trim(), mediaType, bytes, category, month, patient, grant };
+  });
 
 export interface SaveFileInput extends FileView {
   /** The chart that shows the file. A preview opens it only if the share does. */

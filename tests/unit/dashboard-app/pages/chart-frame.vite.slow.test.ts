@@ -84,7 +84,8 @@ async function open(path, role = 'doctor') {
     withholding: { isWithheld: false },
     proof: { signers: [] },
     ...Object.fromEntries(['attachments', 'alsoSent', 'behind'].map((name) => [name, []])),
-    ...Object.fromEntries(['file', 'json', 'summary', 'claimedAuthor'].map((name) => [name, null])),
+    files: [],
+    ...Object.fromEntries(['json', 'summary', 'claimedAuthor'].map((name) => [name, null])),
   }));
   worker.answer('doctor.getSharedGrant', {
     id: 'g',

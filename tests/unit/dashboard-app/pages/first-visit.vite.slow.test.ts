@@ -146,7 +146,7 @@ it('shows a reading beside its encrypted bytes, under its patient’s banner', a
     name: 'VOGEL, Erna',
     gap: null,
   };
-  worker.answer('record.recordView', { read, banner, file: null, attachments: [] });
+  worker.answer('record.recordView', { read, banner, files: [], attachments: [] });
   worker.answer('record.encryptedView', { cipherHex: '0123456789abcdef', slots: 1, signers: [], proof: {} });
   await show(EncryptedPage, { parameters: { patient: 'cd', id: 'ab' } });
   expect(textOf()).toMatch(/VOGEL, Erna.*Heart rate162.*encrypted content01234567 89abcdef/);

@@ -195,7 +195,8 @@ it('does not say that nothing was changed while an entry is being erased', async
     banner: { ...buildPatientBanner(createRecordContext([], { nowMs: 0 })), gap: null },
     proof: { height: 1, signers: 3, total: 4 },
     withholding: { isWithheld: false },
-    ...Object.fromEntries(['claimedAuthor', 'json', 'file', 'summary'].map((name) => [name, null])),
+    files: [],
+    ...Object.fromEntries(['claimedAuthor', 'json', 'summary'].map((name) => [name, null])),
     ...Object.fromEntries(['attachments', 'behind', 'alsoSent'].map((name) => [name, []])),
   });
   const plan = { erased: ['version'], waiting: [], kept: [], otherReadings: 0, isComplete: true };

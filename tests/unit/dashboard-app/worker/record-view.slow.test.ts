@@ -87,7 +87,7 @@ it('offers an uploaded file that follows another rendition', async () => {
     attachment,
   }));
   const record = await create({ resourceType: 'DocumentReference', status: 'current', content });
-  expect((await view(record)).file?.file).toBe(file);
+  expect((await view(record)).files[0]?.file).toBe(file);
 });
 
 it('folds every version of a note that was entered in error', async () => {

@@ -3,8 +3,9 @@ import { BlockList, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { rootCertificates } from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Hl7Error, MESSAGE_BYTES_MAX, peekHeader } from '#client/clinical/hl7';
+import { Hl7Error, peekHeader } from '#client/clinical/hl7';
 import { acknowledgement } from '../../../../servers/hl7/acknowledgement.ts';
+import { FRAME_BYTES_MAX } from '../../../../servers/hl7/large-files.ts';
 import { FrameReader, MllpServer } from '../../../../servers/hl7/mllp.ts';
 import { trustAnchors } from '../../../../servers/hl7/trust-anchors.ts';
 import { fc } from '../../../seeded.ts';
@@ -40,8 +41,8 @@ it('finds the same frames wherever the stream is split', () => {
 });
 
 it('rejects an oversized frame, and reads the next one', () => {
-  const frames = [...new FrameReader().read(Buffer.from(framed('x'.repeat(2 * MESSAGE_BYTES_MAX), 'y')))];
-  expect(frames.map(({ length }) => length)).toEqual([MESSAGE_BYTES_MAX + 1, 1]);
+  const frames = [...new FrameReader().read(Buffer.from(framed('x'.repeat(FRAME_BYTES_MAX + 9), 'y')))];
+  expect(frames.map(({ length }) => length)).toEqual([FRAME_BYTES_MAX + 1, 1]);
 });
 
 it('answers whole frames in order, even after the sender has closed its side', async () => {
