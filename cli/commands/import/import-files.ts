@@ -19,16 +19,19 @@ import { askerOf, promptForPatient } from './prompts.ts';
 import { ownershipIn, surveyFiles, withPeople } from './survey.ts';
 import { undoFiles } from './undo.ts';
 
-/**
- * Imports files as this user into the record that the options name.
- * @param onReport gets each file's report, which is then not printed
- */
+/** Gets each file's report or error, which is then not printed. */
+export interface ImportListener {
+  readonly onReport: (report: ImportReport) => void;
+  readonly onError: (file: ImportInputFile, error: RecordsError) => void;
+}
+
+/** Imports files as this user into the record that the options name. */
 export async function importFilesAs(
   args: CommandArgs,
   client: PhrClient,
   files: readonly ImportInputFile[],
   answers: ImportAnswers,
-  onReport?: (report: ImportReport) => void,
+  listener?: ImportListener,
 ): Promise<ExitCode> {
   const { options, io } = args;
   const patientId = options.text('patient') ?? toHex(client.keys.id);
@@ -67,7 +70,7 @@ export async function importFilesAs(
       if (isNobodyTaken && people.length === 0) throw new RecordsError('somebody-else');
       const isAnswered = await importFile(
         args,
-        { chart, memory, patientId, file, isAlone: files.length === 1, onReport },
+        { chart, memory, patientId, file, isAlone: files.length === 1, onReport: listener?.onReport },
         { people, init: { ...init, ...chosen, reportDates, ...(!mustBeHers && { ownership }) } },
       );
       const isLeftOut = isUnwatched && people.length > 0 && hers?.length === 0;
@@ -82,7 +85,11 @@ export async function importFilesAs(
       failed += 1;
       const message = `${file.name}: ${fileErrorAsSkipped(error).text}`;
       const report = { code: error.code, message, exitCode: EXIT.error };
-      io.err(`${options.flag('json') ? JSON.stringify({ error: report }) : wrapLine(message, io.columns)}\n`);
+      if (listener) listener.onError(file, error);
+      else
+        io.err(
+          `${options.flag('json') ? JSON.stringify({ error: report }) : wrapLine(message, io.columns)}\n`,
+        );
     }
   }
   return failed === 0 ? EXIT.ok : EXIT.error;

@@ -3,8 +3,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { HOUR_MS } from '#base';
 import { Options } from '#cli';
 import { fromHex, toHex } from '#crypto';
+import { errorFor } from '#node/api';
 import { importCommand } from '../../../cli/commands/import/command.ts';
 import { reuseSignIn } from '../../../cli/connect.ts';
 import { withAccountNumber } from '../../../cli/patient-option.ts';
@@ -103,6 +105,47 @@ it('stores each chart for the right patient, and nothing of a doubtful one', asy
   rmSync(join(cwd, 'all/.move-in.phr-checkpoint'));
   expect((await moveIn('all')).report).toMatchObject({ enrolled: 0, records: { stored: 0 } });
   expect(await listed()).toHaveLength(7);
+});
+
+it('reads whose a CDA document is, and takes no referred patient’s number for its own', async () => {
+  const { card } = await enrol(60, 'P-61', s.east);
+  await s.north.doctor.carePeriods.admit({ card, team: s.north.team });
+  write('more/61/chart.json', chartAt(61));
+  writeFileSync(join(cwd, 'more/61/glucose.csv'), 'Date,Glucose\n01/02/2025,7\n');
+  writeFileSync(join(cwd, 'more/Thumbs.db'), '');
+  const ids = '<id root="2.16.840.1.113883.4.1" extension="111-22-3333"/><id root="1.2.3" extension="77"/>';
+  const name = '<name><given>Jörg</given><family>Meier</family></name><birthTime value="19500203"/>';
+  writeFileSync(
+    join(cwd, 'more/summary.xml'),
+    `<ClinicalDocument xmlns="urn:hl7-org:v3"><recordTarget><patientRole>${ids}<patient>${name}</patient></patientRole></recordTarget></ClinicalDocument>`,
+  );
+  expect((await moveIn('more')).report.charts).toMatchObject([
+    { outcome: 'enrolled', stored: 4, failure: '61/glucose.csv: The file has no usable entries.' },
+    { outcome: 'enrolled', stored: 2, rejected: 0 },
+  ]);
+  expect(await listed('Meier')).toMatchObject([{ given: 'Jörg', birthDate: '1950-02-03', number: '77' }]);
+});
+
+it('waits for the next hour when the checks are used up, and stores known patients meanwhile', async () => {
+  await enrol(71, 'P-71');
+  for (const i of [70, 71]) write(`later/${i}.json`, chartAt(i));
+  const facts = { code: 'limit-reached', limit: 'institution', max: 210, untilMs: Date.now() + HOUR_MS };
+  const check = vi.spyOn(s.north.doctor.identities, 'check');
+  check.mockRejectedValueOnce(errorFor('own-tags-unavailable', facts));
+  const [{ patient }] = await listed('P-71');
+  const meanwhile: string[][] = [];
+  const plain = setTimeout;
+  vi.spyOn(globalThis, 'setTimeout').mockImplementation((run, ms = 0, ...rest) => {
+    if (ms < HOUR_MS / 2 || ms > HOUR_MS) return plain(run, ms, ...rest);
+    return plain(async () => {
+      meanwhile.push(await s.read(s.north.partner, patient));
+      run();
+    });
+  });
+  const { outcomes } = await moveIn('later', { patience: undefined });
+  expect(outcomes).toEqual({ '70.json': 'enrolled', '71.json': 'matched' });
+  expect(meanwhile).toEqual([['Penicillin']]);
+  expect(check.mock.calls.map(([, , options]) => options.bulk)).toEqual([true, true]);
 });
 
 it('finishes an enrolment that was cut off, and keeps no card', async () => {

@@ -2,7 +2,7 @@
 import { lstatSync, readdirSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { findPeopleInFiles } from '#client/sdk';
-import { RecordsError, type JsonObject } from '#client/clinical';
+import { cdaPatient, isSystemFile, RecordsError, textOf, type JsonObject } from '#client/clinical';
 import { UsageError } from '../../../command.ts';
 import { listImportInputs, OWN_FILES, type ImportInputFile } from '../input-files.ts';
 import { fileErrorAsSkipped, openImportFile, type ImportFileOptions } from '../preview.ts';
@@ -27,7 +27,7 @@ const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: fal
 
 const sourcesIn = ({ path, name }: ChartSource): ChartSource[] =>
   readdirSync(path)
-    .filter((entry) => !entry.startsWith('.') && !OWN_FILES.test(entry))
+    .filter((entry) => !isSystemFile(entry) && !isSystemFile(`${entry}/`) && !OWN_FILES.test(entry))
     .toSorted()
     .map((entry) => ({ path: join(path, entry), name: name === '' ? entry : `${name}/${entry}` }));
 
@@ -81,17 +81,28 @@ export async function surveyCharts(source: ChartSource, init: ImportFileOptions)
   }
 }
 
+/** An import keeps the original of a CDA document as a Binary. */
+function headerIn({ resourceType, contentType, data }: JsonObject): JsonObject | undefined {
+  if (resourceType !== 'Binary' || contentType !== 'application/xml') return undefined;
+  return cdaPatient(Buffer.from(textOf(data) ?? '', 'base64').toString());
+}
+
 async function readPeople(files: readonly ImportInputFile[], init: ImportFileOptions) {
   const patients: JsonObject[] = [];
+  // A letter from elsewhere has its sender's number, so headers count only in a chart without any Patient.
+  const headers: JsonObject[] = [];
+  const found = (): JsonObject[] => (patients.length > 0 ? patients : headers);
   let others = 0;
   const onRecord: ImportFileOptions['onRecord'] = ({ resource }) => {
     if (resource.resourceType === 'Patient') patients.push(resource);
     else others += 1;
+    const header = patients.length === 0 && headerIn(resource);
+    if (header) headers.push(header);
   };
   const { everybody } = await findPeopleInFiles(
     files.map((file) => () => openImportFile(file, { ...init, onRecord })),
     init.subject,
-    () => Promise.resolve(patients.slice(0, 1)),
+    () => Promise.resolve(found().slice(0, 1)),
   );
-  return { patients, others, isOnePerson: everybody.every(({ isTaken }) => isTaken) };
+  return { patients: found(), others, isOnePerson: everybody.every(({ isTaken }) => isTaken) };
 }

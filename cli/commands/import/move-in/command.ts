@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep } from '#base';
 import { toHex } from '#crypto';
-import { RULES, rulesAt, stateKeys } from '#consensus/ledger';
+import { isSameId, RULES, rulesAt, STATE, stateKeys } from '#consensus/ledger';
 import { ClientError, completeProfile, type ImportReport, type PhrClient } from '#client/sdk';
 import { RecordsError, type ImportAnswers } from '#client/clinical';
 import { EXIT, jsonLine, UsageError, type CommandArgs, type ExitCode } from '../../../command.ts';
@@ -14,6 +14,7 @@ import { wrapLine } from '../../../terminal/text.ts';
 import { plural } from '../../member/proposal-text.ts';
 import { chosenTeam, printable } from '../../team.ts';
 import { importFilesAs } from '../import-files.ts';
+import type { ImportInputFile } from '../input-files.ts';
 import { fileErrorAsSkipped } from '../preview.ts';
 import { listChartSources, surveyCharts, type Chart, type SurveyedChart } from './charts.ts';
 import { checkAndEnrol, resumeEnrolment, type Enroller } from './enrol.ts';
@@ -95,6 +96,10 @@ function printReport({ options, io }: CommandArgs, rows: readonly ChartRow[]): v
   io.out(lines.map((line) => `${line.startsWith(' ') ? line : wrapLine(line, io.outColumns)}\n`).join(''));
 }
 
+/** The usual text of `nothing-found` points to the file's report, which is not printed here. */
+const fileErrorText = (error: RecordsError): string =>
+  error.code === 'nothing-found' ? 'The file has no usable entries.' : fileErrorAsSkipped(error).text;
+
 class MoveIn {
   readonly #args: CommandArgs;
   readonly #answers: ImportAnswers;
@@ -148,8 +153,16 @@ class MoveIn {
   async #readList(): Promise<void> {
     const { client, team, options } = this.#job;
     const { entries, missing } = await client.roster.list(team, options);
+    const { get } = await client.read(
+      [STATE.team.key(team), ...entries.map(({ patient }) => STATE.person.key(patient))],
+      options,
+    );
+    const home = STATE.team.read(get, team)?.home;
     this.#list = new PatientList();
-    for (const entry of entries) this.#list.add({ ...entry, patient: toHex(entry.patient) });
+    for (const entry of entries) {
+      const isGuest = home !== undefined && !isSameId(STATE.person.read(get, entry.patient)?.home, home);
+      this.#list.add({ ...entry, patient: toHex(entry.patient), isGuest });
+    }
     if (missing.length > 0 && this.#rows.size === 0)
       this.#args.io.err(
         `Warning: the team's list lacks the names of ${plural(missing.length, 'patient')}, who cannot be matched by number. "phr team patients --fill" adds them.\n`,
@@ -217,8 +230,12 @@ class MoveIn {
     const onReport = (report: ImportReport): void => {
       for (const field of ['stored', 'alreadyPresent', 'rejected', 'urgent'] as const)
         counts[field] += report[field];
+      if (report.questions.length > 0) failure = 'a table has open questions';
       if (report.failure) failure = 'the file breaks off';
       if (report.people.some(({ isTaken }) => !isTaken)) failure = "some entries may be somebody else's";
+    };
+    const onError = ({ name }: ImportInputFile, error: RecordsError): void => {
+      failure = `${name}: ${fileErrorText(error)}`;
     };
     const args = {
       io: { ...io, ask: undefined, columns: undefined },
@@ -226,14 +243,14 @@ class MoveIn {
       positionals: [],
     };
     try {
-      if ((await importFilesAs(args, client, files, this.#answers, onReport)) !== EXIT.ok)
-        failure ??= 'import it with --patient to see why';
+      if ((await importFilesAs(args, client, files, this.#answers, { onReport, onError })) !== EXIT.ok)
+        failure ??= "some files may be somebody else's";
     } catch (error) {
       // One chart's failure must not stop the others, but a node that is away stops them all.
       const isHers =
         error instanceof ClientError &&
         ['refused', 'no-access', 'input-invalid', 'record-invalid'].includes(error.code);
-      if (error instanceof RecordsError) failure = fileErrorAsSkipped(error).text;
+      if (error instanceof RecordsError) failure = fileErrorText(error);
       else if (isHers || error instanceof UsageError) failure = error.message;
       else throw error;
     }

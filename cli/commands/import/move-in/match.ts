@@ -12,6 +12,8 @@ export type Profile = ProfileInit & PatientDetails;
 /** A patient of the team. `patient` is her account number, which a dry run's new patients lack. */
 export interface Listed extends PatientDetails {
   readonly patient: string | undefined;
+  /** She is registered elsewhere, so her number is another institution's. */
+  readonly isGuest?: boolean;
 }
 
 const doubt = (reason: Doubt['reason'], more: Partial<Doubt> = {}): Doubt => ({
@@ -88,7 +90,9 @@ export class PatientList {
     const matchesOf = (listed: readonly Listed[]) => ({
       matches: listed.flatMap(({ patient }) => patient ?? []),
     });
-    const holders = this.#byNumber.get(numberKey(profile.number)) ?? [];
+    const holders = (this.#byNumber.get(numberKey(profile.number)) ?? []).filter(
+      (one) => !one.isGuest || compare(one) === 'same',
+    );
     const [hers, ...more] = holders.filter((one) => compare(one) === 'same');
     if (hers && more.length === 0) return hers;
     if (holders.length > 0) return doubt(hers ? 'registered' : 'details-differ', matchesOf(holders));
@@ -98,7 +102,7 @@ export class PatientList {
     // Another number says that a merely similar patient is somebody else.
     const alike = [profile.birthDate.slice(0, 4), '']
       .flatMap((year) => this.#byYear.get(year) ?? [])
-      .filter((one) => ['same', one.number === '' && 'alike'].includes(compare(one)));
+      .filter((one) => ['same', (one.number === '' || one.isGuest) && 'alike'].includes(compare(one)));
     return alike.length > 0 ? doubt('other-number', matchesOf(alike)) : undefined;
   }
 }

@@ -112,7 +112,7 @@ export function reportLines(rows: readonly ChartRow[], isDryRun: boolean): strin
       `Not stored yet (${length}): ${detail}. Run the command again later.`,
     ]),
     ...section(
-      'Not finished. What was stored is kept.',
+      'Not finished. What was stored is kept. Import each of these with --patient, which says more and asks what is unclear.',
       stored.filter(({ failure }) => failure),
       (row) => row.failure ?? '',
     ),

@@ -30,6 +30,7 @@ const DISC_FILES_MAX = 65_535;
 /** Hidden files, and system files of macOS and Windows. */
 const SYSTEM_FILE =
   /(?:^|\/)(?:\.(?!\.?\/)|~\$|__MACOSX\/|\$RECYCLE\.BIN\/|System Volume Information\/|(?:desktop\.ini|Thumbs\.db|Icon\r)$)|\.lnk$/i;
+export const isSystemFile = (name: string): boolean => SYSTEM_FILE.test(name);
 /** Styles and scripts for viewing a package in a browser, and the manifest of a FHIR bulk export. */
 const PACKAGE_FILE = /\.(?:css|js|xslt?)$|(?:^|\/)manifest\.json$/i;
 /** The table of contents of an IHE XDM package, beside its folder IHE_XDM (ITI TF-2, 3.32.4.1.2). */
@@ -88,7 +89,7 @@ export async function sortFolder<File extends FolderFile>(
       ...(attached && { attached }),
     };
     const disc = discs.find((root) => name.startsWith(root));
-    const code = SYSTEM_FILE.test(name.slice(chosenPart(given).length))
+    const code = isSystemFile(name.slice(chosenPart(given).length))
       ? 'system-file'
       : indexes.has(name)
         ? 'package-file'
