@@ -130,6 +130,8 @@ const MOVES = [
   'new warfarin #1 20h by fhir-file author:patient drug:referenced; correct warfarin #2 by sdk; undo warfarin by sdk',
   // Her baby's prescription was taken for hers.
   'new ramipril #1 2h of baby by fhir-file',
+  // The inbox showed the old value in a report whose result had been corrected to an urgent one.
+  'new glucose 4.6 50h by hl7; correct glucose 2.1 by hl7',
   // The banner lacked a reaction that had no grade, beside a severe one.
   'new latex.2 #1 50h by hl7; new latex #2 50h by hl7 severity:severe',
   // `$lastn` took a weight of 64.0 for a result without a value, and returned the older one too.

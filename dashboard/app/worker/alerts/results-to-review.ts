@@ -16,7 +16,7 @@ import { loadDisplayContext } from '../record/display-context.ts';
 import { allowingGaps, findHits, openHits, openVersions } from '../record/find-and-open.ts';
 import { withBorrowedFlags } from '../record/measurements/borrowed-flags.ts';
 import { openContents, type RecordContents } from '../record/record-view.ts';
-import { openRelatedResults } from '../record/related-results.ts';
+import { openCorrectedResults, openMissingResults } from '../record/related-results.ts';
 import { requireReadAccess } from '../record/resolve-access.ts';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -255,6 +255,7 @@ async function openReports(chart: ChartAccess, results: readonly OpenedRecord[])
   );
   const around = await openHits(allowingGaps(chart), beside.slice(0, RESULTS_OPENED_MAX));
   const reports = results.filter((one) => holdsResults(parseRecordResource(one)));
-  await openRelatedResults(allowingGaps(chart), reports);
+  await openMissingResults(allowingGaps(chart), reports);
+  await openCorrectedResults(allowingGaps(chart), [...around, ...results]);
   return [...around, ...reports];
 }

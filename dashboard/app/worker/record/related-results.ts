@@ -1,6 +1,12 @@
 /** Opens the records that give a result its meaning, and the results of a report, for the display context. */
-import { equalBytes } from '#crypto';
-import { buildDisplayContext, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
+import { equalBytes, toHex } from '#crypto';
+import {
+  buildDisplayContext,
+  correctionChains,
+  parseRecordResource,
+  type Hit,
+  type OpenedRecord,
+} from '#client/sdk';
 import {
   objectsOf,
   parentsOf,
@@ -11,7 +17,7 @@ import {
 } from '#client/clinical';
 import { chartOf } from './chart-access.ts';
 import { isUncodedResult } from './document-reports.ts';
-import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
+import { findHits, openedRecordCache, openHits, openVersions } from './find-and-open.ts';
 import type { ChartWithGaps } from './proof.ts';
 
 /** The number of records that one step opens around an entry. */
@@ -19,11 +25,20 @@ const STEP = 64;
 const STEPS_MAX = 16;
 const RECORDS_MAX = 2_048;
 
+export async function openRelatedResults(
+  chart: ChartWithGaps,
+  records: readonly OpenedRecord[],
+  scope: { withPanels?: boolean } = {},
+): Promise<void> {
+  await openMissingResults(chart, records, scope);
+  await openCorrectedResults(chart, records);
+}
+
 /**
  * References are not indexed, so it opens the nearest records until nothing is missing.
  * @param withPanels also looks for a result's panel, which can be any Observation
  */
-export async function openRelatedResults(
+export async function openMissingResults(
   chart: ChartWithGaps,
   records: readonly OpenedRecord[],
   { withPanels = false } = {},
@@ -65,6 +80,37 @@ export async function openRelatedResults(
     left -= wanted.size;
     await openHits(chart, [...wanted]);
   }
+}
+
+/**
+ * Opens the later versions of the results that these reports and panels list. The cache may have only the version that
+ * was opened before a correction, which the report would then show. Results among `records` are the caller's concern.
+ */
+export async function openCorrectedResults(
+  chart: ChartWithGaps,
+  records: readonly OpenedRecord[],
+): Promise<void> {
+  const given = new Set<JsonObject>(records.flatMap((record) => parseRecordResource(record) ?? []));
+  const reached = new Set([...given].filter((one) => 'result' in one || 'hasMember' in one));
+  if (reached.size === 0) return;
+  const cached = [...openedRecordCache(chart).values()];
+  const context = buildDisplayContext(cached, undefined);
+  for (const one of reached)
+    for (const reference of objectsOf(one['result'] ?? one['hasMember']))
+      for (const member of context.candidatesFor(reference, one)) reached.add(member);
+  const listed = cached.filter((record) => {
+    const resource = parseRecordResource(record);
+    return resource !== undefined && reached.has(resource) && !given.has(resource);
+  });
+  if (listed.length === 0) return;
+  const ids = new Set(listed.map(({ hit }) => toHex(hit.recordId)));
+  const sinceMs = listed.reduce((first, { hit }) => Math.min(first, hit.timeMs), Infinity);
+  const { hits } = await findHits(chart, { keywords: ['type:Observation'], sinceMs, isByPeople: true });
+  const chains = correctionChains(hits).filter((chain) =>
+    chain.some(({ recordId }) => ids.has(toHex(recordId))),
+  );
+  await openHits(chart, chartOf(chart).records.unopened(chains.flat()));
+  await openVersions(chart, listed);
 }
 
 /** The type of each record that a result or report needs, and that the context lacks. */
