@@ -86,6 +86,10 @@ const bare = (text: string): string =>
 const isSaidBy = (statement: Phrase, label: Phrase): boolean =>
   isKind(label) && spaced(statement).includes(spaced(label));
 
+/** Whether an entry was withdrawn. A result that a laboratory has replaced has the same status, but is an older version. @internal */
+export const isMistake = (resource: JsonObject): boolean =>
+  isEnteredInError(resource) && at(resource, 'extension', 'url') !== HL7_REPLACED_URL;
+
 function correctionPhrase(resource: JsonObject, context: RecordContext): Phrase {
   if (context.correctedEntry(resource) === undefined && !hasCorrectionTag(resource)) return '';
   return keyedPhrase(
@@ -104,7 +108,6 @@ export function displayResource(
 ): ResourceDisplay {
   const json: JsonObject = isObject(resource) ? toR4(resource) : {};
   const isVoid = isEnteredInError(json) || context.isSuperseded(json);
-  const isMistake = isEnteredInError(json) && at(json, 'extension', 'url') !== HL7_REPLACED_URL;
   const draft = displayRuleFor(json)(json, context);
   const focus = unknownFocus(json, context);
   const about = focus ?? otherSubject(json, context);
@@ -154,7 +157,7 @@ export function displayResource(
     kind: draft.kind,
     standing: isVoid ? 'void' : (draft.standing ?? 'current'),
     about,
-    labels: isVoid ? [keyedPhrase(isMistake ? 'entered-in-error' : 'older-version')] : labels,
+    labels: isVoid ? [keyedPhrase(isMistake(json) ? 'entered-in-error' : 'older-version')] : labels,
     statement: isAlone ? [word, ' (', statement, ')'] : statement,
     qualifiers: [
       isVoid ? '' : statusRuleOf(json).aside,

@@ -66,6 +66,22 @@ const datePhrase = ({ written, timeMs }: { readonly written?: string; readonly t
 export const labResultTime = ({ written }: LabResult): Phrase =>
   written === undefined ? keyedPhrase('no-date') : { date: written };
 
+/** A converted number has no more digits than a laboratory reports, and loses none of its whole ones. @internal */
+export const roundConverted = (value: number): number =>
+  Math.abs(value) >= 100 ? Math.round(value) : Number(value.toPrecision(3));
+
+/** A result in the unit of its series, and how it was reported if that differs. @internal */
+export function inSeriesUnit(
+  { text, value = 0, bound, isConverted }: LabResult,
+  unit: string,
+): { value: Phrase; reported: Phrase } {
+  if (!isConverted) return { value: text, reported: '' };
+  return {
+    value: [boundedText(decimalText(roundConverted(value)), bound), ' ', unit],
+    reported: keyedPhrase('reported-as', { value: text }),
+  };
+}
+
 const signName = (code: string): Phrase => keyedPhrase(`sign.${code}` as DisplayMessageKey);
 
 function withAsides(value: Phrase, ...asides: Phrase[]): Phrase {
@@ -137,12 +153,11 @@ export function trendLines(context: RecordContext, words: DisplayMessages): stri
   const trends = listedResultSeries(recordsIn(context), context).filter(({ isApart }) => !isApart);
   const tests = trends.map(({ name, unit, results }): Phrase => {
     const points = results.map((result): Phrase => {
-      const { text, value = 0, bound, isConverted, flags, status } = result;
-      const converted: Phrase = [boundedText(decimalText(Number(value.toPrecision(3))), bound), ' ', unit];
-      const reported = isConverted ? keyedPhrase('reported-as', { value: text }) : '';
+      const { flags, status } = result;
+      const { value, reported } = inSeriesUnit(result, unit);
       return [
         withAsides(
-          isConverted ? converted : text,
+          value,
           reported,
           flagsPhrase(flags),
           status,

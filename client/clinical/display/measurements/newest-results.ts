@@ -14,6 +14,7 @@ import { parentsOf } from '../../meaning/result-parents.ts';
 import { isolateOf } from '../../meaning/test-identity.ts';
 import { hasRejectedSpecimen } from '../../meaning/specimen.ts';
 import { isSelfReported } from '../../meaning/self-reported.ts';
+import { keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { OTHER_ANSWERS_MS, wordsOfAnswer } from './worded-answers.ts';
 
 /** When a result was taken. A date without a time covers its whole day, and no date covers all time. */
@@ -42,6 +43,16 @@ export function datedResult(
   };
 }
 
+/** Sorts results newest first. One that is dated in the future comes last, so that it never leads its test. */
+export const latestFirst =
+  ({ nowMs }: RecordContext) =>
+  (a: DatedResult, b: DatedResult): number =>
+    Number(isTaken(b.fromMs, nowMs)) - Number(isTaken(a.fromMs, nowMs)) || b.fromMs - a.fromMs || 0;
+
+/** The mark of a result that is dated in the future, or ''. */
+export const datedAheadPhrase = ({ fromMs }: DatedResult, { nowMs }: RecordContext): Phrase =>
+  isTaken(fromMs, nowMs) ? '' : keyedPhrase('dated-ahead');
+
 /** Whether a result is final and usable, so that it replaces the earlier ones. */
 export const isSettledResult = (
   { resource, fromMs, hasFailedPart }: DatedResult,
@@ -59,14 +70,14 @@ export const isSettledResult = (
  * The results of one test that have not been superseded, newest first. Two results from the same time or
  * report are both kept, such as two organisms in one culture. A preliminary or failed result does not replace
  * the last final one, and a susceptibility never replaces a susceptibility of another isolate. A self-reported
- * result replaces no laboratory's, and one that is dated in the future replaces none that was taken. A result in
+ * result replaces no laboratory's, and one that is dated in the future follows those that were taken. A result in
  * words replaces no other answer from the three days before it.
  */
 export function currentResults<T extends DatedResult>(results: readonly T[], context: RecordContext): T[] {
   const sorted = results.toSorted((a, b) => b.fromMs - a.fromMs || 0);
   const isolates = Map.groupBy(sorted, ({ resource }) => isolateKey(resource, context));
   const current = new Set([...isolates.values()].flatMap((same) => unreplaced(same, context)));
-  return sorted.filter((one) => current.has(one));
+  return sorted.filter((one) => current.has(one)).toSorted(latestFirst(context));
 }
 
 /**
@@ -106,6 +117,7 @@ export function listedAtMs(
   current: readonly FlaggedResult[],
   context: RecordContext,
 ): number {
+  if (!isTaken(result.fromMs, context.nowMs)) return -Infinity;
   const isFinding = ({ flags, resource }: FlaggedResult): boolean =>
     flags.length > 0 || reportsGrowth(resource);
   const [newest = result] = current;

@@ -12,7 +12,15 @@ import { withoutRangeNotes } from '../line.ts';
 import { otherSubject, unknownFocus } from '../other-subject.ts';
 import { resultOf } from '../resources/observation.ts';
 import type { ResourceDisplay } from '../types.ts';
-import { currentResults, datedResult, listedAtMs, type FlaggedResult } from './newest-results.ts';
+import {
+  currentResults,
+  datedAheadPhrase,
+  datedResult,
+  latestFirst,
+  listedAtMs,
+  type FlaggedResult,
+} from './newest-results.ts';
+import { isTaken } from './series.ts';
 
 const hasValue = (part: JsonObject): boolean => !isEmptyPhrase(resultOf(part, 'en'));
 
@@ -37,11 +45,13 @@ function shownResult(resource: Resource, context: RecordContext): ShownResult {
     isEmptyReport(resource, display) ||
     isEmptyObservation(resource) ||
     objectsOf(resource['component']).some((part) => 'dataAbsentReason' in part);
+  const dated = datedResult(resource, display.time?.start ?? display.time?.end, context);
+  const mark = datedAheadPhrase(dated, context);
   return {
-    ...datedResult(resource, display.time?.start ?? display.time?.end, context),
+    ...dated,
     ...(hasFailedPart && { hasFailedPart }),
     flags: display.flags,
-    display,
+    display: mark === '' ? display : { ...display, qualifiers: [...display.qualifiers, mark] },
   };
 }
 
@@ -106,7 +116,7 @@ function currentPanels(results: readonly ShownResult[], context: RecordContext):
 
 /**
  * The current results of each test, newest first. Results that are cancelled, void, implausible or about
- * somebody else are left out.
+ * somebody else are left out, and so is a vital sign that is dated in the future, as in `latestValues`.
  */
 export function newestResults(
   context: RecordContext,
@@ -122,7 +132,10 @@ export function newestResults(
       (resource) => isMeant(resource) && (otherSubject(resource, context) === null || isApart(resource)),
     )
     .map((resource) => shownResult(resource, context))
-    .filter(isUsable);
+    .filter(isUsable)
+    .filter(
+      ({ resource, fromMs }) => isTaken(fromMs, context.nowMs) || categoryOf(resource) !== 'vital-signs',
+    );
   const tests = Map.groupBy(
     results,
     ({ resource }) =>
@@ -157,9 +170,14 @@ export function lastResults(
   const results = resources
     .map((resource) => shownResult(resource, context))
     .filter(({ display }) => hasUndone || !['void', 'not-done', 'planned'].includes(display.standing))
-    .toSorted((a, b) => b.fromMs - a.fromMs || 0);
+    .toSorted(latestFirst(context));
   const tests = Map.groupBy(results, (one) =>
-    JSON.stringify([testKey(one.resource, context), isUsable(one), one.display.about]),
+    JSON.stringify([
+      testKey(one.resource, context),
+      isUsable(one),
+      isTaken(one.fromMs, context.nowMs),
+      one.display.about,
+    ]),
   );
   const panels = currentPanels(results.filter(isUsable), context);
   const firstWithTies = (sorted: readonly ShownResult[]): ShownResult[] =>

@@ -57,6 +57,8 @@ import {
   type Omission,
 } from './entry.ts';
 import { bloodGroupsDisagree, buildFindingList } from './finding-list.ts';
+import { quotePhrase } from './quoted-lists.ts';
+import { withStops, type QuotedStop } from './quoted-stops.ts';
 import { asShared } from './shared-lists.ts';
 import { buildMedicationList } from './medication-list.ts';
 import {
@@ -88,6 +90,8 @@ export interface Quote extends Entry {
    * which cannot contradict anything.
    */
   readonly kind: 'text' | 'note' | 'count';
+  /** For each row of a medication list, the stop that bears on it. @internal */
+  readonly stops?: readonly (QuotedStop | undefined)[];
 }
 
 export interface KeyInformationGroup extends Listing {
@@ -106,6 +110,8 @@ export interface KeyInformationGroup extends Listing {
   } | null;
   /** A warning about the section as a whole, or ''. */
   readonly warning: Phrase;
+  /** Warnings about the quoted medicines that the record has stopped. @internal */
+  readonly stopLines?: readonly Phrase[];
   /** Set on the current medication section if a clinician has confirmed the list. */
   readonly confirmation?: ListConfirmation | undefined;
 }
@@ -194,7 +200,8 @@ function buildGroupsWithout(left: ReadonlySet<Resource>, context: RecordContext)
       hasLists: section === 'drugs' && materials['drugs-quoted'].quotes.length > 0,
     });
     const history = context.history?.filter((one) => one.section === section) ?? [];
-    const counted = { ...group, omitted: [...group.omitted, ...history] };
+    const stops = section === 'drugs-quoted' && withStops(group.quotes, medication.items, context);
+    const counted = { ...group, ...stops, omitted: [...group.omitted, ...history] };
     return context.share ? asShared(counted, context.share) : counted;
   });
 }
@@ -550,12 +557,6 @@ function absenceOf(stated: readonly StatedAbsence[], silence: Phrase): KeyInform
   return { text, kind, resources: stated.map(({ resource }) => resource) };
 }
 
-/**
- * A quote prefixed with the name of its document. It is never truncated, because any row may be important.
- */
-export const quotePhrase = ({ source, text }: Pick<Quote, 'source' | 'text'>): Phrase =>
-  isEmptyPhrase(source) ? text : keyedPhrase('quote', { source, text });
-
 /** One line of a section, as plain data. */
 export interface KeyInformationLine {
   /** `entry` and `quote` are content; the others are about the section as a whole. */
@@ -639,7 +640,7 @@ export const linkPhrase = (entry: Entry): Phrase =>
 
 /** The lines of one section; at least one. */
 export function sectionLines(group: KeyInformationGroup): KeyInformationLine[] {
-  const { items, quotes, absence, warning, omitted, confirmation } = group;
+  const { items, quotes, absence, warning, omitted, confirmation, stopLines = [] } = group;
   const quoteLines = (isCount: boolean): KeyInformationLine[] =>
     quotes
       .filter((quote) => (quote.kind === 'count') === isCount)
@@ -665,7 +666,7 @@ export function sectionLines(group: KeyInformationGroup): KeyInformationLine[] {
           },
         ]
       : []),
-    { kind: 'warning', text: warning },
+    ...[...stopLines, warning].map((text) => ({ kind: 'warning' as const, text })),
   ];
   return lines.filter(({ text }) => !isEmptyPhrase(text));
 }

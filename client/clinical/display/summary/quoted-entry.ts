@@ -136,7 +136,7 @@ function latestReading(written: string): string {
 }
 
 /** A date as far as it is certain, or ''. `05/10/1980` gives only its year, because either number can be the month. */
-function dateIn(written: string): string {
+export function dateIn(written: string): string {
   if (!isOneDate(written)) return '';
   const numbers: string[] = written.replace(/\d\d?:[\d:.+-]+/, '').match(/\d+/g) ?? [];
   const year = numbers.find((one) => /^(?:19|20)\d\d/.test(one));

@@ -2,10 +2,10 @@
 import { writtenAbsence } from '../../meaning/absence.ts';
 import { isNarrowTitle } from '../../meaning/section-title.ts';
 import type { KeyInformationSectionId } from '../../meaning/sections.ts';
-import { keyedPhrase, type Phrase } from '../../wording/phrase.ts';
+import { isEmptyPhrase, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
 import { isDocument } from './document-sections.ts';
 import { comparable } from './entry.ts';
-import { quotePhrase, type Quote } from './key-information.ts';
+import type { Quote } from './key-information.ts';
 import { isHeadingCell } from './quote-columns.ts';
 import { namedText, ROW_BREAK, shortRows, type ShortRow } from './quote-rows.ts';
 
@@ -58,6 +58,12 @@ export const rowsStandAlone = (list: QuotedList, section: KeyInformationSectionI
   (list.isFromCodes || list.rows.every(({ name }) => name !== '')) &&
   !isNarrowTitle(list.title, section) &&
   !list.mayBeOtherPatient;
+
+/**
+ * A quote prefixed with the name of its document. It is never truncated, because any row may be important.
+ */
+export const quotePhrase = ({ source, text }: Pick<Quote, 'source' | 'text'>): Phrase =>
+  isEmptyPhrase(source) ? text : keyedPhrase('quote', { source, text });
 
 /** A whole quote for the banner, with its source, and without the rows that have an entry. */
 export function bannerQuote(quote: Quote): Phrase {

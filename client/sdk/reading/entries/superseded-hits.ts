@@ -1,7 +1,7 @@
 /** Applies `findCurrent` for the lists that hand out hits instead of opened records: alerts and results to review. */
 import { BoundedMap } from '#base';
 import { equalBytes, toHex } from '#crypto';
-import { differingElements, isNotAtSource } from '#client/clinical';
+import { differingElements, isMistake, isNotAtSource } from '#client/clinical';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -65,19 +65,21 @@ export class SupersededHits {
   /** Returns the hit as `upheld` if its current version has the same content, as one that adds a label does. */
   async upholdUnchanged(source: Source, hit: Hit, options: CallOptions): Promise<Hit> {
     const chart = await this.#chartOf(source, options);
-    const { category, period } = hit.compartment;
-    const { hits } = await chart.find(
-      { categories: [category], months: [period], sinceMs: hit.timeMs },
-      options,
-    );
-    const current = correctionChains(hits)
-      .find((chain) => chain.some(({ recordId }) => equalBytes(recordId, hit.recordId)))
-      ?.find((one) => !isReplaced(one));
+    const current = await findLastVersion(chart, hit, hit.recordId, options);
     if (current === undefined) return hit;
     const [before, after] = (await chart.openAvailable([hit, current], options)).records;
     if (!before || !after || !saysTheSame(before, after)) return hit;
     const { recordId, header, upheld = { recordId, header, isErased: false } } = current;
     return { ...hit, upheld };
+  }
+
+  /** Whether a replaced record's current version says that it was entered in error. */
+  async isWithdrawn(source: Source, hit: Hit, options: CallOptions): Promise<boolean> {
+    const chart = await this.#chartOf(source, options);
+    const current = await findLastVersion(chart, hit, hit.supersededBy ?? hit.recordId, options);
+    const [record] = current ? (await chart.openAvailable([current], options)).records : [];
+    const resource = record && parseRecordResource(record);
+    return resource !== undefined && isMistake(resource);
   }
 
   async #chartOf(source: Source, options: CallOptions): Promise<ChartRecords> {
@@ -88,6 +90,19 @@ export class SupersededHits {
     await chart.share?.refresh(options);
     return chart;
   }
+}
+
+/** The end of the corrections of the record `id`, among those that were filed with `hit` or after it. */
+async function findLastVersion(
+  chart: ChartRecords,
+  { compartment: { category, period }, timeMs }: Hit,
+  id: Uint8Array,
+  options: CallOptions,
+): Promise<Hit | undefined> {
+  const { hits } = await chart.find({ categories: [category], months: [period], sinceMs: timeMs }, options);
+  return correctionChains(hits)
+    .find((chain) => chain.some(({ recordId }) => equalBytes(recordId, id)))
+    ?.find((one) => !isReplaced(one));
 }
 
 /** A pull's mark "no longer at the source" corrects nothing. */

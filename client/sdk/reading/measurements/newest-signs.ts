@@ -11,6 +11,7 @@ import {
   BEDSIDE_CODES,
   BLOOD_PRESSURE_PANEL,
   DIASTOLIC,
+  displayResource,
   GLUCOSE,
   HEART_RATE,
   INDEXED_KEYWORD,
@@ -77,7 +78,7 @@ interface Values<S> {
   /** The newer values that seem to be signs, but join no series. */
   readonly unconfirmed: readonly UnconfirmedSign[];
   readonly score: S | undefined;
-  /** Whether the past 30 days have nothing, not even a record that gives no value. */
+  /** Whether the past 30 days have nothing, not even a record that gives no value. A withdrawn one does not count. */
   readonly isEmpty: boolean;
   /** The time of each sign's latest value. */
   readonly times: ReadonlyMap<VitalSign, number>;
@@ -160,7 +161,12 @@ export class NewestSigns {
       series: latest.map(({ series }) => series),
       unconfirmed: unconfirmedSigns(readings, values, context).filter(isRecent),
       score: score && isRecent(score) ? score : undefined,
-      isEmpty: latest.length === 0 && records.every(({ hit }) => old.has(idOf(hit))),
+      isEmpty:
+        latest.length === 0 &&
+        readings.every(
+          ({ recordId, resource }) =>
+            old.has(recordId) || displayResource(resource, context).standing === 'void',
+        ),
       times: new Map(latest.map(({ series, timeMs }) => [series.sign, timeMs])),
     };
   }

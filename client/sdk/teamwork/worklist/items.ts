@@ -47,6 +47,8 @@ interface UrgentValue extends Acknowledgeable {
   readonly lastMs: number;
   /** The value has been corrected or withdrawn since. */
   readonly isCorrected: boolean;
+  /** Set if it is known to have been withdrawn. */
+  readonly isWithdrawn?: true;
   /** A vital sign's episodes, newest first. Acknowledging closes them all, and `text` names them all. */
   readonly episodes: readonly AlertEpisode[];
 }

@@ -54,6 +54,7 @@ const urgentValues = (scan: ListedScan, nowMs: number): WorkItem[] =>
       resource['code'] === undefined
         ? 'An urgent value that could not be read'
         : renderDisplayLine(display, ENGLISH_DISPLAY_MESSAGES);
+    const change = alert.isWithdrawn ? 'withdrawn' : 'corrected';
     // One record can hold several urgent values. A further reading of the same value is nothing new, but a further episode is.
     const content = episodes.length === 0 ? json : JSON.stringify({ ...resource, effectiveDateTime: null });
     const digest = toHex(sha256(utf8(`${content}/${episodes.length}`)).subarray(0, 8));
@@ -63,7 +64,7 @@ const urgentValues = (scan: ListedScan, nowMs: number): WorkItem[] =>
       ...onlyDate(effectiveOf(resource)),
       kind: 'urgent-value',
       id: `urgent-value/${id}/${digest}`,
-      text: [alert.isCorrected ? `${line} (corrected since)` : line, ...episodeDetails(episodes)].join('; '),
+      text: [alert.isCorrected ? `${line} (${change} since)` : line, ...episodeDetails(episodes)].join('; '),
       episodes,
       isUrgent: true,
       resource,

@@ -59,7 +59,7 @@ export function Report({ patient, results, children }: ReportProps) {
               )
             }
           >
-            {isCorrected && <Tag>{t('urgent.corrected')}</Tag>}
+            {isCorrected && <Tag>{t('urgent.replaced')}</Tag>}
             {id === undefined && <span class="soft small">{t('urgent.review.other')}</span>}
           </Line>
         ))}
@@ -96,7 +96,7 @@ function Heading(props: { patient: string; entry: WaitingEntry; children?: Compo
           <Literal>{formatPhrase(fact)}</Literal>
         </span>
       ))}
-      {isCorrected && <Tag>{t('urgent.corrected')}</Tag>}
+      {isCorrected && <Tag>{t('urgent.replaced')}</Tag>}
       {read.mayBeOtherPatient && <Tag tone="wait">{formatPhrase({ word: 'other-patient' })}</Tag>}
       {children}
     </div>

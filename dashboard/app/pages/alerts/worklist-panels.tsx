@@ -20,7 +20,7 @@ import { patientNameText } from '../common/name-text.ts';
 import { PatientDoctors } from '../doctor/phone-list.tsx';
 import { isStaff } from '../../state/session.ts';
 import { AcknowledgeButton } from './acknowledge-button.tsx';
-import { Ago, alertValueText } from './alert-value.tsx';
+import { Ago, alertValueText, ChangedTag } from './alert-value.tsx';
 import { durationText, EpisodeLines } from './episode-lines.tsx';
 import { HeldNotices } from './held-notices.tsx';
 import { ownTasks } from './own-tasks.ts';
@@ -130,7 +130,7 @@ function UrgentRows({ group }: { group: AlertGroup }) {
 }
 
 function UrgentRow({ chart, alert, action }: ChartAlert & { action?: ComponentChildren }) {
-  const { id, records, when, firstMs, lastMs, isCorrected, episodes } = alert;
+  const { id, records, when, firstMs, lastMs, episodes } = alert;
   const value = alertValueText(alert);
   // A score has a record for each value, so its records are not a number of alerts. The chart shows them together.
   const isScore = value.includes('NEWS2');
@@ -166,7 +166,7 @@ function UrgentRow({ chart, alert, action }: ChartAlert & { action?: ComponentCh
       </a>{' '}
       {chart.grant === null ? null : <Tag>{t('urgent.covering')}</Tag>}
       {chart.isCovering ? <Tag>{t('urgent.cover')}</Tag> : null}
-      {isCorrected ? <Tag>{t('urgent.corrected')}</Tag> : null}
+      <ChangedTag alert={alert} />
     </ListRow>
   );
 }

@@ -16,7 +16,7 @@ import {
   type ChartAlert,
 } from '../../state/worklist.ts';
 import { AcknowledgeButton } from '../alerts/acknowledge-button.tsx';
-import { alertValueText } from '../alerts/alert-value.tsx';
+import { alertValueText, ChangedTag } from '../alerts/alert-value.tsx';
 import { EpisodeLines } from '../alerts/episode-lines.tsx';
 import { ownTasks } from '../alerts/own-tasks.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
@@ -100,7 +100,7 @@ function UrgentGroup({ group, entry }: { group: AlertGroup; entry: string }) {
 }
 
 function UrgentValue({ chart, alert }: ChartAlert) {
-  const { id, records, when, firstMs, lastMs, episodes, isCorrected } = alert;
+  const { id, records, when, firstMs, lastMs, episodes } = alert;
   const value = alertValueText(alert);
   // A score has a record for each value, so its records are not a number of alerts.
   const isScore = value.includes('NEWS2');
@@ -117,7 +117,7 @@ function UrgentValue({ chart, alert }: ChartAlert) {
       ) : (
         listText([whenText(when, recentTimeText), ...(lastMs > firstMs ? [run] : [])], ' · ')
       )}{' '}
-      {isCorrected ? <Tag>{t('urgent.corrected')}</Tag> : null}
+      <ChangedTag alert={alert} />
     </p>
   );
 }

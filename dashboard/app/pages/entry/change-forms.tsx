@@ -1,5 +1,5 @@
 /** The forms that stop a medicine, change its dose, and resolve or rule out a condition or an allergy. */
-import { isClinicianKind, type ChangeAction, type Phrase } from '#client/clinical';
+import { isClinicianKind, isSaidIn, type ChangeAction, type Phrase } from '#client/clinical';
 import {
   CheckboxesField,
   fieldErrorIf,
@@ -7,10 +7,11 @@ import {
   Notice,
   TextField,
   WithheldWarning,
+  type FieldError,
 } from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
-import { useInitialCall } from '../../state/use-call.ts';
+import { useCall, useInitialCall } from '../../state/use-call.ts';
 import { useDraft, type FormState } from '../../state/use-draft.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import { CallResult } from '../common/call-result.tsx';
@@ -18,6 +19,7 @@ import { DraftForm } from '../common/draft-form.tsx';
 import { dateOrToday, NowField, nowFieldErrors, timeOrNow } from '../common/now-field.tsx';
 import { resourceTitleText, resourceValueText } from '../record/resource-text.ts';
 import type { ChartFormProps } from './chart-forms.ts';
+import { FromLetter } from './from-letter.tsx';
 import { writesAsClinician } from './writer.ts';
 import { SavedNotice } from './saved-notice.tsx';
 import { useAllergyCheck } from './allergy-check.tsx';
@@ -25,8 +27,18 @@ import { useAllergyCheck } from './allergy-check.tsx';
 type Props = ChartFormProps & { action: ChangeAction };
 
 const formOf = (action: ChangeAction) => (props: ChartFormProps) =>
-  props.record === '' ? (
-    <ChangeForm {...props} action={action} />
+  props.row ? (
+    <FromLetter {...props} kind="drug" isCopied={false}>
+      {({ name }, row) => (
+        <ChangeForm
+          {...props}
+          action={action}
+          quoted={{ name, isKnown: row.name !== '', texts: row.cells }}
+        />
+      )}
+    </FromLetter>
+  ) : props.record === '' ? (
+    <NamedChange {...props} action={action} />
   ) : (
     <EntryChange {...props} action={action} />
   );
@@ -42,14 +54,61 @@ export const standsBeside = (chart: ChartFormProps['chart'], entry: RecordView |
 
 function EntryChange(props: Props) {
   const state = useInitialCall('record.recordView', { ...props.chart.chartRef, record: props.record });
-  return <CallResult state={state}>{(entry) => <ChangeForm {...props} entry={entry} />}</CallResult>;
+  return (
+    <CallResult state={state}>
+      {(entry) => <ChangeForm {...props} entry={entry} quoted={NOT_QUOTED} />}
+    </CallResult>
+  );
 }
 
-/** Without `entry`, the form asks for the medicine's name, for medicines that appear only in a document. */
-function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?: RecordView }) {
+/** A medicine that appears only in a document. */
+interface Quoted {
+  name: string;
+  /** False if the writer must type the name, or cut it out of a row's prose. */
+  isKnown: boolean;
+  /** One of these must contain a typed name, or the change would apply to nothing. */
+  texts: readonly Phrase[];
+}
+
+const NOT_QUOTED: Quoted = { name: '', isKnown: true, texts: [] };
+
+function NamedChange(props: Props) {
+  const state = useCall('record.getKeyInformation', props.chart.chartRef);
+  return (
+    <CallResult state={state}>
+      {({ sections }) => {
+        const lines = sections.flatMap(({ section, lines: own }) => (section.startsWith('drugs') ? own : []));
+        const texts = lines.flatMap(
+          ({ isItem, text, table }) => table?.rows.flatMap(({ cells }) => cells) ?? (isItem ? [text] : []),
+        );
+        return <ChangeForm {...props} quoted={{ name: '', isKnown: false, texts }} />;
+      }}
+    </CallResult>
+  );
+}
+
+function nameErrors(name: string, quoted: Quoted): FieldError[] {
+  if (quoted.isKnown) return [];
+  if (name.trim() === '') return [{ field: 'name', text: t('entry.name.missing') }];
+  // Each part of "Aspirin/dipyridamole" is a name too.
+  const isNamed = quoted.texts.some(
+    (text) => isSaidIn(text, name) || isSaidIn(formatPhrase(text).replaceAll('/', ' '), name),
+  );
+  return fieldErrorIf(!isNamed, 'name', t('entry.change.name.unknown'));
+}
+
+function ChangeForm({
+  chart,
+  record,
+  row,
+  action,
+  entry,
+  quoted,
+  onSaved,
+}: Props & { entry?: RecordView; quoted: Quoted }) {
   const { patient } = chart.chartRef;
-  const form = useDraft(`change:${patient}:${record}:${action}`, {
-    name: '',
+  const form = useDraft(`change:${patient}:${row || record}:${action}`, {
+    name: quoted.name,
     dose: action === 'dose' ? (entry?.dosage?.dose ?? '') : '',
     dropsInstructions: false,
     reason: '',
@@ -83,7 +142,7 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
       call="entry.changeEntry"
       title={`${t(`entry.change.${action}.action`)}: ${subject}`}
       check={() => [
-        ...fieldErrorIf(entry === undefined && name.trim() === '', 'name', t('entry.name.missing')),
+        ...nameErrors(name, quoted),
         ...fieldErrorIf(action === 'dose' && isSameDose, 'dose', t('entry.change.dose.missing')),
         ...fieldErrorIf(isMedicine && reason.trim() === '', 'reason', t('entry.change.reason.missing')),
         ...nowFieldErrors(form, 'when', when, t('entry.change.date.wrong')),
@@ -107,16 +166,12 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
         const title = t(isBeside ? 'entry.change.beside.done' : `entry.change.${action}.done`);
         onSaved(<SavedNotice written={written} title={title} summaryOf={chart.chartRef} />);
       }}
-      action={t(
-        isBeside || (!isMedicine && !writesAsClinician(chart))
-          ? 'entry.save'
-          : `entry.change.${action}.action`,
-      )}
+      action={actionText(chart, action, isBeside)}
       working={t('design.commit.waiting')}
     >
       {entry?.read ? (
         <Subject read={entry.read} />
-      ) : (
+      ) : quoted.isKnown ? null : (
         <TextField
           {...form.bind('name')}
           label={t('entry.drug.name')}
@@ -144,6 +199,11 @@ function ChangeForm({ chart, record, action, entry, onSaved }: Props & { entry?:
       {isMedicine && !isBeside ? <p class="hint">{t('entry.change.all-sources')}</p> : null}
     </DraftForm>
   );
+}
+
+function actionText(chart: Props['chart'], action: ChangeAction, isBeside: boolean): string {
+  const isPlain = isBeside || (action !== 'stop' && action !== 'dose' && !writesAsClinician(chart));
+  return t(isPlain ? 'entry.save' : `entry.change.${action}.action`);
 }
 
 /** A change dated today includes the time, so that restarting the medicine later today does not conflict with it. */

@@ -1,20 +1,23 @@
-/** Starts a new entry from a row that the chart quotes from a letter. */
+/** Starts a new entry, or a medicine's stop, from a row that the chart quotes from a letter. */
 import type { ComponentChildren } from 'preact';
 import type { KeyInformationEntry } from '#client/clinical';
 import { Loading, Notice } from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
+import type { QuotedRowView } from '../../worker/record/quote-view.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { QuotedRow } from '../record/quoted-row.tsx';
 import type { ChartFormProps } from './chart-forms.ts';
 
 type FromLetterProps = ChartFormProps & {
   kind: KeyInformationEntry['kind'];
-  children: (entry: KeyInformationEntry) => ComponentChildren;
+  /** Whether the form begins with the row's values, which the writer must check. */
+  isCopied?: boolean;
+  children: (entry: KeyInformationEntry, row: QuotedRowView) => ComponentChildren;
 };
 
-export function FromLetter({ chart, row: id, kind, children }: FromLetterProps) {
+export function FromLetter({ chart, row: id, kind, isCopied = true, children }: FromLetterProps) {
   const state = useCall('record.getKeyInformation', chart.chartRef);
   return (
     <CallResult state={state}>
@@ -37,9 +40,9 @@ export function FromLetter({ chart, row: id, kind, children }: FromLetterProps) 
               <p>
                 <QuotedRow row={row} />
               </p>
-              <p>{t('entry.letter.lead')}</p>
+              {isCopied && <p>{t('entry.letter.lead')}</p>}
             </Notice>
-            {children({ ...entry, note: `${origin} ${entry.note}`.trim() })}
+            {children({ ...entry, note: `${origin} ${entry.note}`.trim() }, row)}
           </>
         );
       }}

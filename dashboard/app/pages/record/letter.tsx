@@ -86,9 +86,12 @@ export function blocksOf<Row>(
 export function LetterTable<Row extends NarrativeRow>({
   rows,
   action,
+  mark,
 }: {
   rows: readonly Row[];
   action?: (row: Row) => ComponentChildren;
+  /** Precedes the row, so that no scrolling hides it. */
+  mark?: (row: Row) => ComponentChildren;
 }) {
   return (
     <div class="letter-table" tabIndex={0} dir="auto" translate={false}>
@@ -96,6 +99,7 @@ export function LetterTable<Row extends NarrativeRow>({
         <tbody>
           {rows.map((row, i) => (
             <tr key={i}>
+              {mark && <td>{mark(row)}</td>}
               {blocksOf(row.cells, (cell) => cell === CELL.left).map(([cell, ...spanned], at) => {
                 const Cell = row.isHeading ? 'th' : 'td';
                 return (

@@ -4,10 +4,11 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import type { QuotedRowView, QuoteView } from '../../worker/record/quote-view.ts';
 import { CHART_FORMS, mayUseForm } from '../entry/chart-forms.ts';
+import { writesAsClinician } from '../entry/writer.ts';
 import { formPath } from './chart-location.ts';
 import type { ActionScope } from './entry-actions.tsx';
 import { blocksOf, continuesTable, LetterTable } from './letter.tsx';
-import { QuotedRow } from './quoted-row.tsx';
+import { QuotedRow, StopMark } from './quoted-row.tsx';
 
 /** The most columns that fit in a third of the screen. */
 const COLUMNS_MAX = 3;
@@ -26,33 +27,53 @@ interface QuoteProps {
   scope: ActionScope | undefined;
 }
 
+/** The forms that a row can start. A clinician can also stop a medicine that the row gives as current. */
+function formsFor({ proposal, stop }: QuotedRowView, { canCorrect, chart, writable }: ActionScope) {
+  if (!proposal || !canCorrect || stop?.isCertain) return [];
+  const { kind, isOver } = proposal.entry;
+  const mayStop = kind === 'drug' && !isOver && writesAsClinician(chart);
+  return [kind, ...(mayStop ? (['stop'] as const) : [])].filter((form) =>
+    mayUseForm(CHART_FORMS[form], chart, writable),
+  );
+}
+
 export function Quote({ quote: { source, rows, isRepeat }, href, scope, hasRoom }: QuoteProps) {
-  const add = ({ proposal, name, cells, isListed }: QuotedRowView) =>
-    isListed ? (
-      <span class="held-actions soft no-print">{t('record.quote.listed')}</span>
-    ) : proposal &&
-      scope?.canCorrect &&
-      mayUseForm(CHART_FORMS[proposal.entry.kind], scope.chart, scope.writable) ? (
+  const add = (row: QuotedRowView) => {
+    if (row.isListed) return <span class="held-actions soft no-print">{t('record.quote.listed')}</span>;
+    const forms = scope ? formsFor(row, scope) : [];
+    return forms.length === 0 || !scope ? null : (
       <span class="held-actions no-print">
-        <Link
-          to={`${formPath(scope.chart.base, proposal.entry.kind)}&row=${proposal.id}`}
-          label={`${t('record.quote.add')}: ${name || cells.join(', ')}`}
-        >
-          {t('record.quote.add')}
-        </Link>
+        {forms.map((form) => {
+          const text = t(form === 'stop' ? 'entry.change.stop' : 'record.quote.add');
+          return (
+            <Link
+              key={form}
+              to={`${formPath(scope.chart.base, form)}&row=${row.proposal?.id}`}
+              label={`${text}: ${row.name || row.cells.join(', ')}`}
+            >
+              {text}
+            </Link>
+          );
+        })}
       </span>
-    ) : null;
+    );
+  };
   const content = blocksOf(
     rows,
     (row, above) => row.name + above.name === '' && continuesTable(row, above),
   ).map((block, i) => {
     const [row] = block;
     return row.name === '' && row.cells.length > 1 && (hasRoom || !block.some(isWideRow)) ? (
-      <LetterTable key={i} rows={block} {...(block.some(add) && { action: add })} />
+      <LetterTable
+        key={i}
+        rows={block}
+        {...(block.some(add) && { action: add })}
+        {...(block.some(({ stop }) => stop) && { mark: (one: QuotedRowView) => <StopMark {...one} /> })}
+      />
     ) : (
       block.map((one, at) => (
         <div key={`${i} ${at}`} class="quote-row">
-          <QuotedRow row={one} /> {add(one)}
+          <QuotedRow row={one} /> {add(one)} <StopMark {...one} />
         </div>
       ))
     );

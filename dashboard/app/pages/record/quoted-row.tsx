@@ -1,4 +1,5 @@
 import { Literal } from '../../design/index.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import type { QuotedRowView } from '../../worker/record/quote-view.ts';
 
 export const QuotedRow = ({ row: { name, details, cells } }: { row: QuotedRowView }) => (
@@ -12,3 +13,7 @@ export const QuotedRow = ({ row: { name, details, cells } }: { row: QuotedRowVie
     )}
   </Literal>
 );
+
+/** Says that the record has stopped a quoted medicine. */
+export const StopMark = ({ stop }: Pick<QuotedRowView, 'stop'>) =>
+  stop ? <b class="quote-stop sentence">{formatPhrase(stop.text)}</b> : null;

@@ -25,6 +25,7 @@ export interface AlertView {
   lastMs: number;
   /** The value has been corrected or withdrawn since. */
   isCorrected: boolean;
+  isWithdrawn?: true | undefined;
   /** Newest first. `read` is the worst value of the first. */
   episodes: EpisodeView[];
 }
@@ -44,7 +45,7 @@ export const episodeView = ({ worst, latest, startMs, endMs, ...episode }: Alert
   latestWhen: measuredWhen(latest),
 });
 
-export function alertView({ resource, timeMs, hit, hits, episodes }: Alert): AlertView {
+export function alertView({ resource, timeMs, hit, hits, episodes, isWithdrawn }: Alert): AlertView {
   return {
     id: toHex(hit.recordId),
     read: valueView(resource),
@@ -53,6 +54,7 @@ export function alertView({ resource, timeMs, hit, hits, episodes }: Alert): Ale
     firstMs: (hits[0] ?? hit).timeMs,
     lastMs: (hits.at(-1) ?? hit).timeMs,
     isCorrected: isReplaced(hit),
+    isWithdrawn,
     episodes: episodes.map(episodeView),
   };
 }

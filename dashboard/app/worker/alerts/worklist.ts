@@ -198,7 +198,7 @@ function workByChart({ items, unchecked }: Worklist): ChartWork[] {
 }
 
 export function urgentView(item: ItemOf<'urgent-value'>): AlertView {
-  const { record, resource, records, timeMs, firstMs, lastMs, isCorrected } = item;
+  const { record, resource, records, timeMs, firstMs, lastMs, isCorrected, isWithdrawn } = item;
   return {
     id: toHex(record),
     read: valueView(resource),
@@ -207,6 +207,7 @@ export function urgentView(item: ItemOf<'urgent-value'>): AlertView {
     firstMs,
     lastMs,
     isCorrected,
+    isWithdrawn,
     episodes: item.episodes.map(episodeView),
   };
 }

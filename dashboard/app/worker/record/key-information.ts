@@ -353,27 +353,30 @@ export function buildKeyInformationView(
     },
     sections: keyInformation.map((group) => {
       const tables = quoteViews(group, displayContext, ids);
-      const lines = sectionLines(group).map(({ resource, ...line }) => {
-        const table = line.kind === 'quote' && tables.shift();
-        const item = group.items.find((one) => one.resource === resource);
-        const entryKind = item && openEntryKind(item.resource, item.display, displayContext);
-        const correction = group.items
-          .flatMap((one) => (one.medicine && one.corrections) ?? [])
-          .find((one) => one.resource === resource);
-        const medicine = correction ? correctedMedicineLine(correction) : item?.medicine;
-        return {
-          ...line,
-          ...(table && { table }),
-          ...(medicine && { medicine }),
-          ...(entryKind && group.section !== 'drugs-ended' && { entryKind }),
-          ...(item &&
-            item.entries.length > 1 && {
-              merged: item.entries.flatMap((one) => ids.get(one.resource) ?? []),
-            }),
-          record: (resource && ids.get(storedResourceOf(resource))) ?? '',
-          isItem: line.kind === 'entry' || line.kind === 'quote',
-        };
-      });
+      // A row shows its own stop, so the warnings are needed only for a quote without rows.
+      const lines = sectionLines(tables.every(Boolean) ? { ...group, stopLines: [] } : group).map(
+        ({ resource, ...line }) => {
+          const table = line.kind === 'quote' && tables.shift();
+          const item = group.items.find((one) => one.resource === resource);
+          const entryKind = item && openEntryKind(item.resource, item.display, displayContext);
+          const correction = group.items
+            .flatMap((one) => (one.medicine && one.corrections) ?? [])
+            .find((one) => one.resource === resource);
+          const medicine = correction ? correctedMedicineLine(correction) : item?.medicine;
+          return {
+            ...line,
+            ...(table && { table }),
+            ...(medicine && { medicine }),
+            ...(entryKind && group.section !== 'drugs-ended' && { entryKind }),
+            ...(item &&
+              item.entries.length > 1 && {
+                merged: item.entries.flatMap((one) => ids.get(one.resource) ?? []),
+              }),
+            record: (resource && ids.get(storedResourceOf(resource))) ?? '',
+            isItem: line.kind === 'entry' || line.kind === 'quote',
+          };
+        },
+      );
       const isList = group.section.startsWith('drugs') && group.section !== 'drugs-ended';
       const listed = group.items.flatMap(({ entries }) =>
         entries.flatMap(({ resource }) => ids.get(resource) ?? []),

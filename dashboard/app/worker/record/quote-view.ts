@@ -29,6 +29,8 @@ export interface QuotedRowView extends NarrativeRow {
   proposal?: { id: string; entry: KeyInformationEntry };
   /** Set if the row is current, and so is an entry with exactly its name. */
   isListed?: true;
+  /** Set if the record has stopped this medicine, or one of a similar name. */
+  stop?: { text: Phrase; isCertain: boolean };
 }
 
 export interface QuoteView {
@@ -93,7 +95,10 @@ export function quoteViews(
           cells,
           isHeading,
           name,
-          details: fields.map(fieldText),
+          details: fields
+            .filter(({ value }) => !quote.stops?.[i]?.isCertain || !/^active$/i.test(value))
+            .map(fieldText),
+          ...(quote.stops?.[i] && { stop: quote.stops[i] }),
           ...(entries[i] && { proposal: { id: `${quoteId}-${i}`, entry: entries[i] } }),
           ...(entries[i]?.isOver === false &&
             listed.has(entries[i].name.toLowerCase()) && { isListed: true as const }),

@@ -51,7 +51,7 @@ describe('laboratory results in the dashboard', () => {
       ['Creatinine', '310 umol/L', undefined],
       ['Creatinine (urine)', '120 mg/dL', undefined],
     ]);
-    expect(text(results[1]!.previous!.value)).toBe('1.4 mg/dL');
+    expect(text(results[1]!.previous!.value)).toBe('124 umol/L');
 
     const trend = await recordCalls['record.getTrend'](irma, { patient: '', record: results[1]!.record });
     expect(trend.found.map(({ lines }) => Array.from(lines[0]!.values, Math.round))).toEqual([

@@ -9,7 +9,7 @@ import { fakeWorkerContext } from './helpers.ts';
 
 const english = (phrase) => renderPhraseInline(phrase, ENGLISH_DISPLAY_MESSAGES);
 
-it('the table has every result in its own unit, without those entered in error', async () => {
+it('the table has each row in one unit, without those entered in error', async () => {
   const { maria, alice } = await openClinic();
   const [doctor, patient, day] = [
     fakeWorkerContext(alice, 'doctor'),
@@ -43,7 +43,10 @@ it('the table has every result in its own unit, without those entered in error',
   expect(await table(false)).toEqual(year);
   expect(await table(true)).toEqual([
     year[0],
-    [...year[1], '2019-05-06 1.1 mg/dL'],
-    [...year[2], '2019-05-06 0 mg/dL'],
+    [...year[1], '2019-05-06 97.2 umol/L -Infinity 106'],
+    [...year[2], '2019-05-06 0 mg/L -Infinity 5'],
   ]);
+  const { results } = await recordCalls['record.getLatestMeasurements'](doctor, { patient });
+  const { previous } = results.find(({ course }) => course.name === 'Creatinine');
+  expect([previous.value, previous.status].map(english)).toEqual(['97.2 umol/L', 'reported as 1.1 mg/dL']);
 });

@@ -2,7 +2,15 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { DAY_MS, HOUR_MS } from '#base';
 import { toHex } from '#crypto';
-import { DIASTOLIC, HEART_RATE, measure, SYSTOLIC, TEMPERATURE, type Resource } from '#client/clinical';
+import {
+  DIASTOLIC,
+  HEART_RATE,
+  measure,
+  SYSTOLIC,
+  TEMPERATURE,
+  WEIGHT,
+  type Resource,
+} from '#client/clinical';
 import { resourceRecord } from '#client/sdk';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { getLatestObservations } from '../../../../dashboard/app/worker/team/latest-observations.ts';
@@ -131,3 +139,24 @@ it.runIf(IS_LONG)(
     expect(search).not.toHaveBeenCalled();
   },
 );
+
+it('has no value once the only one is withdrawn, and the worklist tells that from a correction', async () => {
+  const { write, pulse, temperature, row, alice, maria } = await openWard();
+  const chart = alice.chart({ patient: maria.keys.id });
+  const [wrong] = await write(pulse(190, 1));
+  await chart.update(wrong!.recordId, { ...pulse(190, 1), status: 'entered-in-error' });
+  expect(await row()).toBe('none');
+  const [mistyped] = await write(temperature(41.7, 2));
+  await chart.update(mistyped!.recordId, temperature(37.1, 2));
+  const { items } = await alice.worklist.list({ kinds: ['urgent-value'] });
+  expect(items.map(({ text }) => text).toSorted()).toEqual([
+    expect.stringMatching(/41\.7.*corrected since/),
+    expect.stringMatching(/190.*withdrawn since/),
+  ]);
+});
+
+it('gives the chart’s weight its change since the previous one', async () => {
+  const { write, taken, chart } = await openWard();
+  await write(measure(WEIGHT, { value: 74.54 }, taken(48)), measure(WEIGHT, { value: 73.26 }, taken(1)));
+  expect((await chart())[0]?.change).toMatchObject({ direction: 'down', value: '1.2 kg' });
+});

@@ -1,6 +1,7 @@
 import { whenOf, type When } from '#base';
 import { toSeriesRecord, type OpenedRecord } from '#client/sdk';
 import {
+  inSeriesUnit,
   isSettledResult,
   joinPhrases,
   labResultTime,
@@ -38,7 +39,7 @@ export interface LabValueView {
 export interface LabResultView extends LabValueView {
   /** The test: a key for it, its name, and the range that this result was judged by, of which an open side is infinite. */
   course: { code: string; name: Phrase; range?: [number, number] };
-  /** Its `status` is empty unless it is preliminary or doubtful. */
+  /** Its `status` is empty unless it is preliminary, doubtful or converted. */
   previous?: LabValueView;
 }
 
@@ -52,6 +53,13 @@ export const valueView = (result: LabResult): LabValueView => ({
   ...(result.unchecked && { unchecked: result.unchecked }),
   status: joinPhrases([result.status, result.remarks]),
 });
+
+/** A value beside others of its test, in their unit. */
+export function comparableView(result: LabResult, unit: string, hasStatus = true): LabValueView {
+  const view = valueView(result);
+  const { value, reported } = inSeriesUnit(result, unit);
+  return { ...view, value, status: joinPhrases([reported, hasStatus ? view.status : '']) };
+}
 
 /** The current results of every laboratory test in these records: urgent ones first, then the newest. */
 export function labResultViews(
@@ -74,7 +82,10 @@ export function labResultViews(
     // An answer that stands beside a result in words has its own row, and is not a thing of the past.
     if (result.value === undefined && series.current.includes(previous)) return view;
     const isPlain = isSettledResult(previous, displayContext);
-    return { ...view, previous: { ...valueView(previous), ...(isPlain && { status: '' }) } };
+    if (isConverted) return { ...view, previous: { ...valueView(previous), ...(isPlain && { status: '' }) } };
+    const earlier = comparableView(previous, series.unit, !isPlain);
+    // It is in the reader's own unit only if the latest value is.
+    return { ...view, previous: view.reading ? earlier : { ...earlier, reading: undefined } };
   };
   return listedResultSeries(records.map(toSeriesRecord), displayContext)
     .flatMap((series) =>

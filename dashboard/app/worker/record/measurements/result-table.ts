@@ -1,9 +1,10 @@
-/** The cumulative table of laboratory results: a row for each test, whose results are labelled with their days. */
+/** The cumulative table of laboratory results: a row for each test in one unit, whose results are labelled with their days. */
 import { toHex } from '#crypto';
 import { toSeriesRecord } from '#client/sdk';
 import {
   ANALYTES,
   listedResultSeries,
+  roundConverted,
   type LabResult,
   type LabResultSeries,
   type Phrase,
@@ -15,7 +16,7 @@ import { findAndOpenRecords, openHits, openVersions, recentMonths } from '../fin
 import { withUnavailable, type ChartWithGaps, type ProofView } from '../proof.ts';
 import { lacksRange, withLenders } from './borrowed-flags.ts';
 import { findOutsideLaboratory } from './filed-elsewhere.ts';
-import { valueView, type LabValueView } from './lab-results.ts';
+import { comparableView, type LabValueView } from './lab-results.ts';
 
 /** The present month and the twelve before it. */
 const YEAR_MONTHS = 13;
@@ -23,7 +24,7 @@ const YEAR_MONTHS = 13;
 export interface ResultCell extends LabValueView {
   /** The reader's day, as far as the date has one; empty for an undated result. */
   day: string;
-  /** The result's own range, in its own unit. An open side is infinite. */
+  /** The result's own range, in the unit of its row. An open side is infinite. */
   range?: [number, number];
 }
 
@@ -54,25 +55,26 @@ export async function getResultTable(
   const borrowing = isWhole ? [] : own.filter(({ results }) => results.some(lacksRange));
   const series = borrowing.length === 0 ? own : await seriesIn(await withLenders(chart, records, borrowing));
   const shown = new Set(records.map(({ hit }) => toHex(hit.recordId)));
-  const rows = [...Map.groupBy(series.toSorted(inReportOrder), ({ test }) => test)].map(([test, units]) => ({
-    test,
-    name: units[0]?.name ?? '',
-    results: units
-      .flatMap(({ results }) => results)
-      .filter(({ recordId }) => shown.has(recordId))
-      .map(cellOf)
-      .toSorted(newestFirst),
+  const rows = series.toSorted(inReportOrder).map(({ test, name, unit, results }) => ({
+    test: `${test} ${unit}`,
+    name,
+    results: inOneUnit(
+      results
+        .filter(({ recordId }) => shown.has(recordId))
+        .map((result) => cellOf(result, unit))
+        .toSorted(newestFirst),
+    ),
   }));
   // A panel that lends a range to one test also holds others.
   return { rows: rows.filter(({ results }) => results.length > 0), proof: withUnavailable(proof, chart) };
 }
 
-function cellOf(result: LabResult): ResultCell {
+function cellOf(result: LabResult, unit: string): ResultCell {
   const { written = '', range, borrowedRemark, isConverted } = result;
-  const cell = { ...valueView(result), day: localDay(written) };
-  if (range === undefined || borrowedRemark !== undefined || isConverted) return cell;
-  // The range has no unit, so the value must not be shown in the reader's.
-  return { ...cell, reading: undefined, range: [range[0] ?? -Infinity, range[1] ?? Infinity] };
+  const cell = { ...comparableView(result, unit), day: localDay(written) };
+  if (range === undefined || borrowedRemark !== undefined) return cell;
+  const [low = -Infinity, high = Infinity] = range;
+  return { ...cell, range: isConverted ? [roundConverted(low), roundConverted(high)] : [low, high] };
 }
 
 /** Known tests come first, in the order of `ANALYTES`, which keeps a panel together. */
@@ -82,3 +84,9 @@ function rankOf({ name }: LabResultSeries): number {
   const rank = ANALYTES.findIndex((analyte) => analyte.name === [name].flat()[0]);
   return rank < 0 ? ANALYTES.length : rank;
 }
+
+/** A row is shown in the reader's own unit only if all of its values can be. A range has no unit, and cannot. */
+const inOneUnit = (cells: ResultCell[]): ResultCell[] =>
+  cells.every(({ reading, range }) => reading && !range)
+    ? cells
+    : cells.map((cell) => ({ ...cell, reading: undefined }));
