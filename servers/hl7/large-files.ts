@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { fromHex } from '#crypto';
-import { at, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
+import { at, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import {
   continuesFile,
   decodeSegments,

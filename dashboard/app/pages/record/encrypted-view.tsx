@@ -52,14 +52,14 @@ export function Page({ parameters }: PageProps) {
 }
 
 /** The entry's line, or the name of its file. A document's text is cut short, as its bytes are. */
-function Readable({ record: { read, file, attachments, mayBeOtherPatient } }: { record: RecordView }) {
+function Readable({ record: { read, files, attachments, mayBeOtherPatient } }: { record: RecordView }) {
   const text = attachments[0]?.text ?? '';
   return (
     <div class="stack">
       {mayBeOtherPatient && <Notice tone="wait" text={formatPhrase({ word: 'other-patient' })} />}
       <h3>
         {read === null ? (
-          <Literal>{file?.title || t('clinical.untitled')}</Literal>
+          <Literal>{files[0]?.title || t('clinical.untitled')}</Literal>
         ) : (
           <ResourceTitle read={read} />
         )}
