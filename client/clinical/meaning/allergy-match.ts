@@ -40,12 +40,32 @@ const contains = (word: string, part: string): boolean =>
   word === part || (part.length >= PART_LENGTH_MIN && word.includes(part));
 
 /** Whether two names share a word that may name a substance. */
-export function matchesAllergen(medicine: string, allergen: string): boolean {
-  const allergenWords = comparedWords(allergen);
-  return comparedWords(medicine).some((word) =>
-    allergenWords.some((other) => contains(word, other) || contains(other, word)),
-  );
+export const matchesAllergen = (medicine: string, allergen: string): boolean =>
+  overlap(comparedWords(medicine), comparedWords(allergen));
+
+const overlap = (words: readonly string[], others: readonly string[]): boolean =>
+  words.some((word) => others.some((other) => contains(word, other) || contains(other, word)));
+
+/** Salts, forms and other words that unrelated medicines share. */
+const SHARED = new Set(
+  `acetate acid adhesive besilate besylate bromide calcium carbonate chewable chloride citrate coated dispersible
+  drops eye film fumarate gastro gel hcl hydrochloride inhaler intolerance magnesium maleate mesilate mesylate modified
+  nasal oil ointment patch phosphate potassium powder prolonged resistant sodium spray succinate sulfate sulphate
+  suspension syrup tartrate topical vitamin`.split(/\s+/),
+);
+
+function distinctiveWords(name: string): string[] {
+  const words = comparedWords(name);
+  const distinctive = words.filter((word) => !SHARED.has(word));
+  return distinctive.length > 0 ? distinctive : [words.join(' ')].filter(Boolean);
 }
+
+/**
+ * Like `matchesAllergen`, for a mark that stays in the list of medicines. A shared salt or form is not enough, so that an
+ * allergy to morphine sulfate does not mark ferrous sulfate. @internal
+ */
+export const namesAllergen = (medicine: string, allergen: string): boolean =>
+  overlap(distinctiveWords(medicine), distinctiveWords(allergen));
 
 /** Every name that an allergy entry gives its substance. */
 export function allergenNames(resource: Resource): string[] {

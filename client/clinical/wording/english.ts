@@ -381,6 +381,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'doses-differ': 'the entries differ in dose, check which applies',
   'blood-groups-disagree': 'these results disagree, test again before a transfusion',
   'interactions-unchecked': 'drug interactions are not checked',
+  'matches-allergy': 'matches a recorded allergy: {name}',
   'same-drug': 'may be the same drug as {name}',
   'not-started': 'not started yet',
   starts: 'not started yet, starts {start}',

@@ -400,6 +400,7 @@ export const recordDisplayAr: DisplayMessages = {
   'doses-differ': 'تختلف الجرعة بين الإدخالات، تحقق من الجرعة السارية',
   'blood-groups-disagree': 'هذه النتائج متعارضة، أعد الفحص قبل نقل الدم',
   'interactions-unchecked': 'لا تُفحص التداخلات الدوائية',
+  'matches-allergy': 'يطابق حساسية مسجلة: {name}',
   'same-drug': 'قد يكون هو نفسه دواء {name}',
   'not-started': 'لم يبدأ بعد',
   starts: 'لم يبدأ بعد، يبدأ في {start}',

@@ -13,6 +13,7 @@ import { LastRange } from './last-range.tsx';
 import { parseLimit, parseResultValue } from './parse-result.ts';
 import { SavedNotice } from './saved-notice.tsx';
 import { parsePastDate } from '../common/typed-date.ts';
+import { checkResult } from './unlikely-result.tsx';
 import { writesAsClinician } from './writer.ts';
 
 const draftName = ({ chart }: ChartFormProps, kind: ChartEntry['kind']): string =>
@@ -73,6 +74,8 @@ const EMPTY_RESULT = {
   /** The test and unit whose last range was taken over. */
   rangeOf: '',
   flag: '',
+  /** See `checkResult`. */
+  confirmedWarning: '',
   when: null as string | null,
   day: '',
 };
@@ -103,6 +106,10 @@ export function ResultForm(props: ChartFormProps) {
     (isOther ? typeof result?.value === 'number' : unit !== '');
   // A patient's paper is rarely of today, so its date has no default.
   const day = writesAsClinician(props.chart) ? undefined : parsePastDate(values.day);
+  const unlikely = checkResult(
+    { ...result, test: testName, unit },
+    { value: values.confirmedWarning, onChange: (confirmedWarning) => set({ confirmedWarning }) },
+  );
   const check = (): FieldError[] => [
     ...fieldErrorIf(test === '', 'test', t('entry.result.test.missing')),
     ...fieldErrorIf(isOther && isBlank(name), 'name', t('entry.name.missing')),
@@ -112,6 +119,7 @@ export function ResultForm(props: ChartFormProps) {
       'unit',
       t('entry.result.unit.missing'),
     ),
+    ...unlikely.problems,
     ...parseErrors('low', limits.low),
     ...parseErrors('high', limits.high),
     ...fieldErrorIf(!((low ?? -Infinity) <= (high ?? Infinity)), 'low', t('entry.result.range.wrong')),
@@ -168,6 +176,7 @@ export function ResultForm(props: ChartFormProps) {
           ]}
         />
       )}
+      <div aria-live="polite">{unlikely.question}</div>
       {mayOffer ? (
         <LastRange
           chartRef={props.chart.chartRef}

@@ -23,6 +23,7 @@ import { useAllergyCheck, type AllergyCheck } from './allergy-check.tsx';
 import { standsBeside } from './change-forms.tsx';
 import type { ChartFormProps } from './chart-forms.ts';
 import { FromLetter } from './from-letter.tsx';
+import { MatchingMedicines } from './matching-medicines.tsx';
 import { SavedNotice } from './saved-notice.tsx';
 
 type Entry = OutputOf<'entry.readEntry'>;
@@ -115,6 +116,9 @@ function CheckedFormBody(props: ChartFormProps & { form: EntryState }) {
   return <FormBody {...props} allergyCheck={allergyCheck} />;
 }
 
+const allergenOf = ({ kind, name, isOver }: Pick<Entry, 'kind' | 'name' | 'isOver'>): string =>
+  kind === 'allergy' && !isOver ? name : '';
+
 function FormBody(props: ChartFormProps & { form: EntryState; allergyCheck?: AllergyCheck }) {
   const { form, record, allergyCheck } = props;
   const { chartRef } = props.chart;
@@ -128,7 +132,14 @@ function FormBody(props: ChartFormProps & { form: EntryState; allergyCheck?: All
       check={() => [...problemsOf(values), ...(allergyCheck?.problems ?? [])]}
       recheck={allergyCheck?.recheck}
       input={(submission) => ({ ...chartRef, record, entry, submission })}
-      onSent={(written) => props.onSaved(<SavedNotice written={written} summaryOf={chartRef} />)}
+      onSent={(written, sent) =>
+        props.onSaved(
+          <>
+            <SavedNotice written={written} summaryOf={chartRef} />
+            <MatchingMedicines chart={props.chart} allergen={allergenOf(sent.entry)} />
+          </>,
+        )
+      }
       action={t('entry.save')}
       working={t('design.commit.waiting')}
     >
@@ -173,7 +184,7 @@ function NoneKnown({ patient, form: { values, set } }: { patient: string; form: 
   );
 }
 
-function Fields({ form, record, allergyCheck }: Parameters<typeof FormBody>[0]) {
+function Fields({ chart, form, record, allergyCheck }: Parameters<typeof FormBody>[0]) {
   const { values: entry, set, bind } = form;
   const { kind } = entry;
   // A correction replaces all of a medicine's instructions, and one line would hide the later ones.
@@ -191,6 +202,11 @@ function Fields({ form, record, allergyCheck }: Parameters<typeof FormBody>[0]) 
         <div class="stack">
           <div aria-live="assertive">{allergyCheck.warning}</div>
           <p class="soft small">{t('entry.check.limits')}</p>
+        </div>
+      )}
+      {kind === 'allergy' && (
+        <div aria-live="assertive">
+          <MatchingMedicines chart={chart} allergen={allergenOf(entry)} />
         </div>
       )}
       {kind === 'condition' ? null : (

@@ -38,6 +38,7 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
+import { withAllergyMark } from './allergy-marks.ts';
 import { entryRights, type EntryRights } from './authorship.ts';
 import { entriesInBanner } from './banner-allergies.ts';
 import { openEntryKind, type EntryKind } from './resource-view.ts';
@@ -362,7 +363,11 @@ export function buildKeyInformationView(
           const correction = group.items
             .flatMap((one) => (one.medicine && one.corrections) ?? [])
             .find((one) => one.resource === resource);
-          const medicine = correction ? correctedMedicineLine(correction) : item?.medicine;
+          const stated = correction ? correctedMedicineLine(correction) : item?.medicine;
+          const medicine =
+            stated && item && group.section !== 'drugs-ended'
+              ? withAllergyMark(stated, item.display.statement, allergies)
+              : stated;
           return {
             ...line,
             ...(table && { table }),

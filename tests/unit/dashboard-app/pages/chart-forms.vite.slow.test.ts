@@ -1,17 +1,32 @@
 // @vitest-environment happy-dom
 import { h } from 'preact';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { ANALYTES, plausibleResults } from '#client/clinical';
 import { DateField } from '../../../../dashboard/app/design/index.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { DraftForm } from '../../../../dashboard/app/pages/common/draft-form.tsx';
 import { AppointmentForm } from '../../../../dashboard/app/pages/entry/appointment-form.tsx';
+import { ResultForm } from '../../../../dashboard/app/pages/entry/chart-entry-forms.tsx';
 import { AllergyForm, MedicineForm } from '../../../../dashboard/app/pages/entry/key-information-forms.tsx';
 import { ObservationsForm } from '../../../../dashboard/app/pages/entry/observations-form.tsx';
 import { UpcomingAppointments } from '../../../../dashboard/app/pages/entry/upcoming-appointments.tsx';
 import { MessageForm } from '../../../../dashboard/app/pages/messaging/message-form.tsx';
 import { MessageThread } from '../../../../dashboard/app/pages/messaging/message-thread.tsx';
 import { Page as MessagesPage } from '../../../../dashboard/app/pages/messaging/messages.tsx';
-import { field, fill, lock, press, screen, show, signIn, submit, textOf, within, worker } from './dom.ts';
+import {
+  choose,
+  field,
+  fill,
+  lock,
+  press,
+  screen,
+  show,
+  signIn,
+  submit,
+  textOf,
+  within,
+  worker,
+} from './dom.ts';
 
 const chart = { reader: 'doctor', base: '', chartRef: { patient: 'ab' } };
 
@@ -38,6 +53,37 @@ it.each([
   await submit();
   expect(field('Until').getAttribute('aria-invalid')).toBe(String(isRefused));
   expect(worker.inputs('entry.saveAppointment')).toHaveLength(isRefused ? 0 : 1);
+});
+
+it.each([
+  ['Potassium', '41', true],
+  ['Potassium', '0.41', true],
+  ['Potassium', '7.2', false],
+  ['Potassium', '> 12', false],
+  ['Potassium', 'Haemolysed', false],
+])('a result for %s of %s asks before it is saved: %s', async (test, value, asks) => {
+  await signIn({ role: 'doctor' });
+  await show(ResultForm, { chart });
+  await fill(document.getElementById('test'), test);
+  await fill(document.getElementById('value'), value);
+  await submit();
+  expect(worker.inputs('entry.addChartEntry')).toHaveLength(asks ? 0 : 1);
+  if (!asks) return;
+  await choose(t('entry.result.unlikely.confirm'));
+  await fill(document.getElementById('value'), '42');
+  await submit();
+  expect(worker.inputs('entry.addChartEntry')).toEqual([]);
+  await choose(t('entry.result.unlikely.confirm'));
+  await submit();
+  expect(worker.inputs('entry.addChartEntry')).toMatchObject([{ entry: { value: 42 } }]);
+});
+
+it('a test that has plausible results has them in every unit that the form offers', () => {
+  const partly = ANALYTES.filter(({ name, units }) => {
+    const known = Object.keys(units).map((unit) => plausibleResults(name, unit) !== undefined);
+    return new Set(known).size > 1;
+  });
+  expect(partly.map(({ name }) => name)).toEqual([]);
 });
 
 it('an appointment of several days can be edited', async () => {

@@ -51,6 +51,19 @@ const linesOf = (resources, now = NOW) =>
       ),
   );
 
+it.each([
+  ['Amoxicillin 500 mg capsules', 'amoxicillin', {}, true],
+  ['Ferrous sulfate 200 mg', 'Ferrous sulphate', {}, true],
+  ['Potassium chloride', 'Potassium chloride', {}, true],
+  ['Ferrous sulfate 200 mg', 'Morphine sulfate', {}, false],
+  ['Ferrous sulfate 200 mg', 'Sulfa', {}, false],
+  ['Folic acid', 'Acetylsalicylic acid', {}, false],
+  ['Amoxicillin', 'Amoxicillin', { isOver: true }, false],
+])('%s with an allergy to %s %j is marked: %s', (medicine, allergen, more, isMarked) => {
+  const [[, , , warning]] = linesOf([entered(medicine), entered(allergen, { kind: 'allergy', ...more })]);
+  expect(warning).toBe(isMarked ? `matches a recorded allergy: ${allergen}` : '');
+});
+
 it('shows the name and the current dose, and leaves the former dose to the entry’s page', () => {
   const change = {
     action: 'dose',

@@ -1,0 +1,27 @@
+import { namesAllergen } from '#client/clinical';
+import { Notice } from '../../design/index.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { ChartLocation } from '../record/chart-location.ts';
+import { writesAsClinician } from './writer.ts';
+
+/** Names the current medicines that match a new allergy. It asks for no confirmation, because an allergy must never wait. */
+export function MatchingMedicines({ chart, allergen }: { chart: ChartLocation; allergen: string }) {
+  const state = useCall('entry.listAllergens', chart.chartRef, allergen.trim() !== '');
+  const matches = (state.kind === 'ready' ? state.value.medicines : []).filter(({ name }) =>
+    namesAllergen(formatPhrase(name), allergen),
+  );
+  if (matches.length === 0) return null;
+  return (
+    <Notice tone="halt" title={t('entry.check.taken')}>
+      {matches.map(({ name, dose }, i) => (
+        <p key={i} class="is-grave">
+          {listText([name, dose].map(formatPhrase).filter(Boolean), ': ')}
+        </p>
+      ))}
+      <p>{t(writesAsClinician(chart) ? 'entry.check.taken.clinician' : 'entry.check.taken.patient')}</p>
+    </Notice>
+  );
+}
