@@ -304,7 +304,7 @@ beforeAll(async () => {
   for (const name of ['refused', 'erased']) await signIn(name);
   await first.people.refuse(id('refused'), 'unknown here');
   await clients.get('erased').erasure.erasePerson(id('erased'));
-  await first.people.suspend(id('suspended'));
+  await first.people.suspend(id('suspended'), 'licence lapsed');
   await pollUntilDefined(() => nodes.status('north').height > height || undefined, 'the last block');
   for (const name of SIGNED_IN) await signIn(name);
 });
@@ -312,6 +312,13 @@ afterAll(() => nodes?.close(hasFailed));
 
 it('has a row for every route', () => {
   expect(Object.keys(MATRIX).toSorted()).toEqual(ROUTES.map(titleOf).toSorted());
+});
+
+it('gives a declined applicant and a suspended account the reason, although neither may fetch a block', async () => {
+  const reasons = ['refused', 'suspended', 'erased', 'alice'].map((name) =>
+    clients.get(name).people.decisionReason(),
+  );
+  expect(await Promise.all(reasons)).toEqual(['unknown here', 'licence lapsed', undefined, undefined]);
 });
 
 it('lets only the listed sessions through', async () => {

@@ -239,7 +239,7 @@ function encodeText({ backend }: Connection, text: string): Uint8Array {
   return encodeUserData({ version: 1, text, salt: backend.random(16) });
 }
 
-function parseText(plaintext: Uint8Array): string {
+export function parseText(plaintext: Uint8Array): string {
   const map = expectMap(decode(plaintext, NOTE_BYTES_MAX), ['version', 'text', 'salt'], 'note');
   expectInteger(map.version, 1, 1, 'version');
   return expectText(map.text, SEALED_NOTE_LENGTH_MAX, 'text');

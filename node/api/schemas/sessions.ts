@@ -13,6 +13,8 @@ export const sessionRequestSchema = z.strictObject({
    * running program stops when its account is suspended.
    */
   toObject: z.optional(z.boolean()),
+  /** Adds the administrator's sealed reason to the refusal of a declined or suspended account. */
+  withReason: z.optional(z.boolean()),
 });
 export const sessionSchema = z.object({ token: base64Url, expiresAtMs: integer });
 /**

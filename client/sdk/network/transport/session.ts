@@ -9,6 +9,8 @@ export interface SignInOptions extends CallOptions {
    * renewed automatically.
    */
   readonly toObject?: boolean;
+  /** See `People.decisionReason`. @internal */
+  readonly withReason?: boolean;
 }
 
 /**
@@ -24,7 +26,7 @@ export class Session {
     this.#connection = connection;
   }
 
-  async signIn({ toObject, ...options }: SignInOptions = {}): Promise<{ expiresAtMs: number }> {
+  async signIn({ toObject, withReason, ...options }: SignInOptions = {}): Promise<{ expiresAtMs: number }> {
     const { api, backend, chainId, keys, nodeId } = this.#connection;
     const person = toHex(keys.id);
     const { challenge } = await api.post(
@@ -37,7 +39,13 @@ export class Session {
     const bytes = fromBase64Url(challenge).subarray(0, CHALLENGE_BYTES_MAX);
     const statement = sessionStatement(chainId, fromHex(nodeId), keys.id, bytes);
     const signature = toBase64Url(signTagged(backend, DOMAIN.session, statement, keys.sign.secretKey));
-    const json = { person, challenge, signature, ...(toObject === true && { toObject }) };
+    const json = {
+      person,
+      challenge,
+      signature,
+      ...(toObject === true && { toObject }),
+      ...(withReason && { withReason }),
+    };
     const session = await api.post('/session', json, sessionSchema, options, 'no-session');
     api.startSession(session.token);
     return { expiresAtMs: session.expiresAtMs };

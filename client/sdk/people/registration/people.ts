@@ -307,6 +307,12 @@ export class People {
     return await this.#decide('person.reinstate', person, reason, options);
   }
 
+  /** Why the caller's own application was declined, or her account suspended; undefined if no reason can be read. @internal */
+  async decisionReason(options: CallOptions = {}): Promise<string | undefined> {
+    const { readDecisionReason } = await import('./decision-reason.ts').catch(throwUnreachable);
+    return await readDecisionReason(this.#connection, options);
+  }
+
   async #decide(
     kind: 'person.refuse' | 'person.suspend' | 'person.reinstate',
     person: Uint8Array,

@@ -35,7 +35,7 @@ export function Page() {
   const user = now.kind === 'signed-in' ? now.person : undefined;
   return (
     <PageLayout title={t('alerts.title')} lead={t('alerts.lead')}>
-      {user?.state === 'suspended' ? <Notice tone="halt" {...titleAndText('alerts.suspended')} /> : null}
+      {user?.state === 'suspended' ? <SuspensionNotice /> : null}
       {user?.state === 'suspended' && user.role === 'patient' ? (
         <>
           <StrandedMove patient={user.id} />
@@ -229,5 +229,17 @@ function Duplicates({ person, name, onAsk }: { person: string; name: string; onA
         );
       }}
     </CallResult>
+  );
+}
+
+function SuspensionNotice() {
+  const state = useCall('account.getSuspensionReason', undefined);
+  const reason = state.kind === 'ready' ? state.value : '';
+  return (
+    <Notice tone="halt" {...titleAndText('alerts.suspended')}>
+      {state.kind === 'loading' ? null : (
+        <p>{reason === '' ? t('alerts.suspended.ask') : t('public.closed.reason', { reason })}</p>
+      )}
+    </Notice>
   );
 }

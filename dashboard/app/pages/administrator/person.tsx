@@ -241,11 +241,13 @@ function SuspensionDialog(props: {
       input={{ id: detail.id, decision: asked, reason: '' }}
       action={t(`administrator.standing.${asked}`)}
       kind={isSuspending ? 'danger' : 'primary'}
-      reason={{
-        label: t('administrator.decide.reason'),
-        hint: t('administrator.decide.reason.hint'),
-        missing: isSuspending ? t('administrator.decide.reason.missing') : undefined,
-      }}
+      {...(isSuspending && {
+        reason: {
+          label: t('administrator.decide.reason'),
+          hint: t('administrator.decide.reason.hint'),
+          missing: t('administrator.decide.reason.missing'),
+        },
+      })}
       onClose={onClose}
       onDone={onDone}
     >

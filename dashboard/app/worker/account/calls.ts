@@ -75,6 +75,10 @@ export const accountCalls = {
 
   'account.submitRegistration': lazyCall(registration, (module) => module.submitRegistration),
 
+  /** The administrator's reason; empty if none can be read. */
+  'account.getSuspensionReason': async ({ signedIn, signal }: WorkerContext) =>
+    (await signedIn().client.people.decisionReason({ signal })) ?? '',
+
   /** The status of the user's application, read from the proven state. */
   'account.getApplicationStatus': lazyCall(registration, (module) => module.getApplicationStatus),
 

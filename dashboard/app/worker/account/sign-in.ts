@@ -26,7 +26,7 @@ const GUEST_ROLES: ReadonlySet<string> = new Set(['doctor', 'staff', 'administra
 /** The result of unlocking: signed in, or an account that the institution has closed. */
 export type UnlockResult =
   | { kind: 'in'; person: SessionPerson }
-  | { kind: 'closed'; state: string }
+  | { kind: 'closed'; state: string; reason?: string | undefined }
   /** The keys are valid, but belong to no account on the ledger. */
   | { kind: 'unknown' };
 
@@ -84,6 +84,8 @@ export async function activateAccount(
   const client = await createWorkerClient(context, keys);
   const refusal = from === 'sign-in' ? await openAccountSession(client, signal) : undefined;
   if (refusal?.kind === 'closed' && refusal.state === 'revoked') await clearKeyringCache(keys);
+  if (refusal?.kind === 'closed' && refusal.state === 'refused')
+    return { ...refusal, reason: await client.people.decisionReason({ signal }).catch(() => undefined) };
   if (refusal !== undefined) return refusal;
   const [chart] = await Promise.all([client.people.myself({ signal }), loadInstitutions(client, { signal })]);
   if (chart === undefined || chart.role === 'device' || chart.role === 'node') return { kind: 'unknown' };
