@@ -5,7 +5,7 @@ import { Loading } from '../design/index.ts';
 import { NotLoaded } from '../pages/common/load-failure.tsx';
 import { NotFound, SignInRequired, WrongRole } from '../shell/fallback-pages.tsx';
 import { connectionState, lastEventAtMs } from '../state/network.ts';
-import { session } from '../state/session.ts';
+import { homePath, session } from '../state/session.ts';
 import { ALERTS_PATH, incompletePaths, lockedUpdates, totalTaskCount } from '../state/tasks.ts';
 import { language, loadDeferredTexts, loadStaffTexts, t } from '../i18n/translate.ts';
 import { ALL_ROUTES } from './all-routes.ts';
@@ -23,7 +23,10 @@ interface RoutePage {
 export function RouterView() {
   const now = session.value;
   const isSuspended = now.kind === 'signed-in' && now.person.state === 'suspended';
-  const match = matchRoute(isSuspended ? ALERTS_PATH : currentPath.value, ALL_ROUTES);
+  const asked = matchRoute(isSuspended ? ALERTS_PATH : currentPath.value, ALL_ROUTES);
+  // The node would refuse everything that an applicant does on the pages of her role.
+  const isEarly = now.kind === 'signed-in' && now.person.state === 'pending' && isOfRole(asked?.route);
+  const match = isEarly ? matchRoute(homePath(now.person), ALL_ROUTES) : asked;
   const access = match === undefined ? 'open' : routeAccess(match.route);
   const { shown, hasFailed, retry } = useLoaded(access === 'open' ? match?.route : undefined);
   const isLoaded = !hasFailed && match !== undefined && shown?.route === match.route;
@@ -52,6 +55,9 @@ export function RouterView() {
     </Page>
   );
 }
+
+const isOfRole = (route: PageRoute | undefined): boolean =>
+  route !== undefined && route.role !== 'public' && route.role !== 'signed-in';
 
 type RouteAccess = 'open' | 'wait' | 'sign-in' | 'other-role';
 

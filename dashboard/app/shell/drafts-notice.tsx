@@ -3,7 +3,7 @@ import { Button, Dialog, Link, Literal, Notice, Time } from '../design/index.ts'
 import { minuteText } from '../i18n/format.ts';
 import { t } from '../i18n/translate.ts';
 import { personNameText } from '../pages/common/name-text.ts';
-import { SENT_ID, typedTexts } from '../state/draft-encoding.ts';
+import { mayBeSent, typedTexts } from '../state/draft-encoding.ts';
 import type { ShownDraft } from '../state/tab-drafts.ts';
 import { tabDrafts } from '../state/unsaved-drafts.ts';
 import { unsavedWrites } from '../state/unsaved-writes.ts';
@@ -63,7 +63,7 @@ function stateOf({ isInOtherTab, values, card, path }: ShownDraft): string {
   if (isInOtherTab) return t('drafts.other-tab');
   if (card?.expiresAtMs !== undefined)
     return t('drafts.card.expires', { time: minuteText(card.expiresAtMs) });
-  if (SENT_ID in values) return t('drafts.sent');
+  if (mayBeSent(values)) return t('drafts.sent');
   return path === '' ? t('drafts.earlier') : '';
 }
 

@@ -8,6 +8,7 @@ import { isOutboxUnread, outbox } from '../state/outbox.ts';
 import {
   askedExit,
   dismissWrite,
+  goBackTo,
   unsavedWrites,
   type Exit,
   type ShownWrite,
@@ -41,7 +42,14 @@ export function UnsavedNotice() {
             <div key={write.id} class="unsaved-write">
               <Description {...write} />
               <div class="actions">
-                <Link to={write.path} kind="secondary" onClick={() => drafts?.wantDraft(write.draft)}>
+                <Link
+                  to={write.path}
+                  kind="secondary"
+                  onClick={() => {
+                    goBackTo(write);
+                    drafts?.wantDraft(write.draft);
+                  }}
+                >
                   {t('unsaved.open')}
                 </Link>
                 <Button kind="quiet" onClick={() => void dismissWrite(write.id)}>

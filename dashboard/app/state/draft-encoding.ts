@@ -13,10 +13,15 @@ const JSON_SUFFIX = ' json';
  */
 export const SENT_ID = ' sent';
 export const SENT_AT = ' sent at';
+/** Present if every submission was turned down. The submission is kept, since a part of it may have been stored. */
+export const REJECTED = ' rejected';
 /** The key of the time at which the oldest value was typed. */
 export const TYPED_AT = ' typed at';
 /** The field that confirms a warning. */
 export const CONFIRMATION = 'confirmedWarning';
+
+/** Whether a draft was submitted, and no answer says what became of it. */
+export const mayBeSent = (stored: DraftValues): boolean => SENT_ID in stored && !(REJECTED in stored);
 
 /** The fields that a person can read without their form: no ids, flags or bookkeeping. */
 export const typedTexts = (stored: DraftValues): [field: string, text: string][] =>

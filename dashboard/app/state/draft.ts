@@ -2,7 +2,16 @@
 import { signal, type Signal } from '@preact/signals';
 import { MINUTE_MS } from '#base';
 import type { DraftLabel, DraftValues, FormDraft } from '../worker/browser-store/drafts.ts';
-import { CONFIRMATION, decodeDraft, encodeDraft, SENT_AT, SENT_ID, TYPED_AT } from './draft-encoding.ts';
+import {
+  CONFIRMATION,
+  decodeDraft,
+  encodeDraft,
+  mayBeSent,
+  REJECTED,
+  SENT_AT,
+  SENT_ID,
+  TYPED_AT,
+} from './draft-encoding.ts';
 import type { TabDrafts } from './tab-drafts.ts';
 
 /** One attempt to send a form. It stays the same until the form is edited, so nothing is stored twice. */
@@ -116,13 +125,20 @@ export class Draft<V extends object> {
   ): Promise<Output | undefined> => {
     const sent = this.#peek();
     const submission = (this.#submission ??= { id: crypto.randomUUID(), nowMs: Date.now() });
+    const mayBeSentBefore = this.#mayBeSent;
     this.#sends += 1;
     try {
       this.#mayBeSent = this.#isEdited = this.#isUnsaved = true;
       this.flush();
       await this.#storing;
       const output = await deliver(submission);
+      const isRejected = this.#tab.host.takeRejection(this.id.peek());
       if (output !== undefined) this.#restart(this.#editsSince(sent));
+      else if (isRejected && !mayBeSentBefore && this.#sends === 1) {
+        this.#mayBeSent = false;
+        this.#isUnsaved = true;
+        this.flush();
+      }
       return output;
     } finally {
       this.#sends -= 1;
@@ -215,7 +231,7 @@ export class Draft<V extends object> {
     if (sentId !== undefined && sentId !== SENT_ID)
       this.#submission = { id: sentId, nowMs: Number(sentAt ?? savedAtMs) };
     this.#typedAtMs = Number(typedAt ?? savedAtMs);
-    this.#mayBeSent = sentId !== undefined;
+    this.#mayBeSent = mayBeSent(values);
     this.#hasRow = true;
     this.id.value = id;
     this.#edits.value = decodeDraft(this.#init.upgrade?.(values) ?? values, this.initial);
@@ -228,7 +244,8 @@ export class Draft<V extends object> {
     const edits = { ...encodeDraft(values, this.initial), [TYPED_AT]: String(this.#typedAtMs ?? Date.now()) };
     if (this.#submission === undefined) return this.#mayBeSent ? { ...edits, [SENT_ID]: SENT_ID } : edits;
     const { id, nowMs } = this.#submission;
-    return { ...encodeDraft<object>(values, {}), ...edits, [SENT_ID]: id, [SENT_AT]: String(nowMs) };
+    const sent = { [SENT_ID]: id, [SENT_AT]: String(nowMs), ...(!this.#mayBeSent && { [REJECTED]: '' }) };
+    return { ...encodeDraft<object>(values, {}), ...edits, ...sent };
   }
 
   /** It calls the worker before its first `await`, so the keys may be wiped straight afterwards. */

@@ -15,6 +15,8 @@ export interface DraftHost {
   user: () => string | undefined;
   onStored: () => void;
   onDropped: (draft: string) => void;
+  /** Whether the attempt to send a draft that has just failed is known to have been turned down. */
+  takeRejection: (draft: string) => boolean;
 }
 
 export interface ShownDraft extends NamedDraft {

@@ -5,7 +5,7 @@ import { call } from '../worker/rpc/call.ts';
 import { requestPersistentStorage } from './persist-storage.ts';
 import { session } from './session.ts';
 import { TabDrafts } from './tab-drafts.ts';
-import { dismissWritesOf } from './unsaved-writes.ts';
+import { dismissWritesOf, takeRejection } from './unsaved-writes.ts';
 
 /** The hex id of the person who is signed in. */
 export const draftUser = computed(() =>
@@ -18,6 +18,7 @@ export const tabDrafts = new TabDrafts({
   user: () => draftUser.peek(),
   onStored: requestPersistentStorage,
   onDropped: dismissWritesOf,
+  takeRejection,
 });
 
 effect(() => {

@@ -52,6 +52,7 @@ export class Tab {
       if (this.isDead) await Promise.withResolvers().promise;
     };
     this.drafts = new TabDrafts({
+      takeRejection: () => false,
       call: async (name, input) => {
         if (this.isDead) await whileAlive();
         return await CALLS[name]({ signedIn }, input).finally(whileAlive);

@@ -134,6 +134,24 @@ describe('the notice', () => {
     expect([await named(), worker.inputs('doctor.addNote').length]).toEqual([[], 1]);
   });
 
+  it.each([
+    [['forbidden'], false],
+    [['timed-out'], true],
+    [['timed-out', 'forbidden'], true],
+  ])('says after the errors %j that a reading may have been saved: %s', async (codes, mayBeSaved) => {
+    const form = await openForm('reading');
+    await type({ pulse: '72' });
+    for (const code of codes) {
+      worker.fail('patient.addObservations', code);
+      await submit();
+    }
+    await form.unmount();
+    await visit('/doctor');
+    await press(t('unsaved.dismiss'));
+    expect(await named()).toHaveLength(1);
+    expect(textOf().includes(t('drafts.sent'))).toBe(mayBeSaved);
+  });
+
   it('still names a note after a year and 40 newer drafts, but only to its author', async () => {
     await leave('note', { 'note-text': NOTE });
     for (let i = 0; i < 40; i += 1) {
