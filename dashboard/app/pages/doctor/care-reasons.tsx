@@ -9,6 +9,7 @@ import type { ReferralRow } from '../../worker/team/referrals.ts';
 import type { OwnTeamRow } from '../../worker/team/teams.ts';
 import { personNameText } from '../common/name-text.ts';
 import { UnreadTag, type UnreadByShare } from '../messaging/consult.tsx';
+import { foldLengthened, unreadOf } from '../sharing/lengthened-shares.ts';
 import { ReferralStatus } from '../team/referral.tsx';
 import { isCurrent, type ListedPatient } from './patient-list.ts';
 
@@ -25,8 +26,8 @@ export function CareReasons(props: {
   const { row, teams, referrals, unread, withEnded, within } = props;
   const { state, emergency } = row;
   const isFormer = !isCurrent(row);
-  const shares = row.shares.filter(
-    (one) => withEnded || isFormer || one.state === 'running' || unread[one.id],
+  const shares = foldLengthened(row.shares).filter(
+    (one) => withEnded || isFormer || one.state === 'running' || unreadOf(one, unread),
   );
   return (
     <ul class="care-reasons">
@@ -54,7 +55,7 @@ export function CareReasons(props: {
         );
       })}
       {shares.map((share) => (
-        <ShareReason key={share.id} share={share} unread={unread[share.id]} isDetailed={withEnded} />
+        <ShareReason key={share.id} share={share} unread={unreadOf(share, unread)} isDetailed={withEnded} />
       ))}
       {emergency === undefined ? null : (
         <li>

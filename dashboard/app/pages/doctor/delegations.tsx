@@ -168,12 +168,12 @@ function DelegationItem({ one, unread, onEnd, onLengthened }: ItemProps & { one:
       )}
       {[...one.earlier, one]
         .filter(({ isMine }) => isMine)
-        .map(({ id }) => (
+        .map(({ id, state }) => (
           <ConsultReplies
             key={id}
             grant={id}
             name={personNameText(one.delegateName, one.delegate)}
-            isRunning={one.state === 'running'}
+            isRunning={one.state === 'running' && state === 'running'}
             record={one.patient}
             label={{ patient: one.patient }}
             unread={unread[id]}

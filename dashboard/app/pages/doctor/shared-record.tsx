@@ -11,6 +11,7 @@ import { ConsultPanel, useUnreadConsults } from '../messaging/consult.tsx';
 import { patientNameText } from '../common/name-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { exactMonthsText } from '../sharing/share-period.ts';
+import { foldLengthened } from '../sharing/lengthened-shares.ts';
 import { UnsharedSections } from '../sharing/unshared-sections.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
@@ -49,25 +50,31 @@ function Share({ share, frame }: { share: SharedChartView; frame: PageProps }) {
   const chart = { ...chartLocation({ grant, patient }), treatment };
   const categories = [...new Set([share, ...others].flatMap((one) => one.categories))];
   const isRunning = share.state === 'running';
-  const count = useUnreadConsults()[grant] ?? 0;
+  const unread = useUnreadConsults();
+  const count = [grant, ...share.otherTerms].reduce((sum, id) => sum + (unread[id] ?? 0), 0);
+  const consult = {
+    name: issuerText(share),
+    label: { patient, name: share.person.name, path: `${chart.base}?tab=advice` },
+  };
   const consultPanel = () => (
-    <ConsultPanel
-      grant={grant}
-      name={issuerText(share)}
-      isRunning={isRunning}
-      label={{ patient, name: share.person.name, path: `${chart.base}?tab=advice` }}
-    />
+    <>
+      {share.otherTerms.map(
+        (id) => id in unread && <ConsultPanel key={id} {...consult} grant={id} isRunning={false} />,
+      )}
+      <ConsultPanel {...consult} grant={grant} isRunning={isRunning} />
+    </>
   );
+  const shares = foldLengthened<SharedGrant>([share, ...others]);
   const label = count === 0 ? t('doctor.granted.reply') : t('clinical.unread', { count });
   const opened = useOpenings(grant, isRunning);
   const proxies = proxiesOf(opened);
   // An opening may rest on any of several shares, and a long list would not fit. The receipts then name the proxies.
   const areProxiesNamed = others.length === 0 && proxies.length <= PROXIES_NAMED_MAX;
-  const firstWhole = [share, ...others].find(({ isWholeHistory }) => isWholeHistory);
+  const firstWhole = shares.find(({ isWholeHistory }) => isWholeHistory);
   const askForMore = <Link to={`${chart.base}/request`}>{t('doctor.request.more')}</Link>;
   const terms = (
     <div class="share-terms">
-      {[share, ...others].map((one) => (
+      {shares.map((one) => (
         <Terms
           key={one.id}
           share={one}

@@ -50,6 +50,8 @@ export interface SharedGrant {
   periods: ShareTerms['scope'];
   /** A v3-ActReason code, or the issuer's free text. */
   purpose: string;
+  /** The hex id of the share that it extends. */
+  lengthens?: string;
 }
 
 /** The records opened through the institutions, and their receipts. */
@@ -77,6 +79,8 @@ export async function listSharedWithMe(given: WorkerContext): Promise<SharedGran
 export interface SharedChartView extends SharedGrant {
   others: SharedGrant[];
   treatment: Treatment | undefined;
+  /** The hex ids of the shares that it extends or that extend it. Each has its own replies. */
+  otherTerms: string[];
 }
 
 export async function getSharedGrant(
@@ -102,12 +106,30 @@ export async function getSharedGrant(
     ...shares.map((share) => shareRow(context, share)),
   ]);
   if (named === undefined) throw new ClientError('not-found', { what: 'grant' });
-  return { ...named, others, treatment };
+  return { ...named, others, treatment, otherTerms: await otherTermsOf(context, named, others) };
+}
+
+/** Only an extension's terms name its original, so the ended shares in between must be opened. */
+async function otherTermsOf(
+  context: WorkerContext,
+  share: SharedGrant,
+  others: readonly SharedGrant[],
+): Promise<string[]> {
+  const { client, options } = callerOf(context);
+  const { id, lengthens } = share;
+  if (lengthens === undefined) return others.flatMap((one) => (one.lengthens === id ? one.id : []));
+  const received = await client.sharing.receivedOf([parseHexId(share.patient)], options);
+  const sinceMs = received.find((one) => toHex(one.id) === lengthens)?.timeMs ?? 0;
+  const later = received.filter(({ issuer, timeMs }) => toHex(issuer) === share.issuer && timeMs >= sinceMs);
+  return (await sharesAmong(client, later, options))
+    .filter((one) => (one.lengthens ?? toHex(one.grant.id)) === lengthens)
+    .map(({ grant }) => toHex(grant.id))
+    .filter((one) => one !== id);
 }
 
 export async function shareRow(
   context: WorkerContext,
-  { grant, state, terms, letter, gap, mayTreat, isWholeHistory }: ReceivedShare,
+  { grant, state, terms, letter, gap, mayTreat, isWholeHistory, lengthens }: ReceivedShare,
 ): Promise<SharedGrant> {
   const { client, options } = callerOf(context);
   const patient = toHex(grant.patient);
@@ -143,6 +165,7 @@ export async function shareRow(
     categories: [...new Set(compartments.map(({ category }) => category))],
     periods: scopeOf(compartments),
     purpose: purposeOf(terms?.purpose ?? '')?.code ?? terms?.purpose ?? '',
+    ...(lengthens && { lengthens }),
   };
 }
 

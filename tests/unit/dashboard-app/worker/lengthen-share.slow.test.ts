@@ -4,6 +4,7 @@ import { toHex } from '#crypto';
 import { monthAt } from '#client/clinical';
 import { setMarks } from '../../../../client/sdk/records/marks/marks.ts';
 import { foldLengthened } from '../../../../dashboard/app/pages/sharing/lengthened-shares.ts';
+import { getSharedGrant, listSharedWithMe } from '../../../../dashboard/app/worker/doctor/shared-with-me.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { listOtherShares } from '../../../../dashboard/app/worker/sharing/other-shares.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
@@ -84,6 +85,35 @@ it.each([
     ).toBe('not-found');
   },
 );
+
+it('a lengthened share is one for both sides, and keeps its message, also after its first end and a stop', async () => {
+  using world = await World.open();
+  const [pat, bob] = [await world.as('pat'), await world.as('bob')];
+  const terms = {
+    delegate: bob.keys.id,
+    categories: ['allergy'],
+    letter: { message: 'Second opinion, please' },
+  };
+  const ids = [(await pat.chart().share({ ...terms, expiresAtMs: world.now + 7 * DAY_MS })).grant];
+  for (const days of [14, 30])
+    ids.push(
+      (await pat.chart().lengthenShare({ grant: ids.at(-1), expiresAtMs: world.now + days * DAY_MS })).grant,
+    );
+  const [first, second, id] = ids.map(toHex);
+  const given = async () =>
+    foldLengthened(await patientCalls['patient.listGrants'](fakeWorkerContext(await world.as('pat'))));
+  for (const days of [0, 20]) {
+    world.wait(days);
+    const page = fakeWorkerContext(await world.fresh('bob'), 'doctor');
+    expect(foldLengthened(await listSharedWithMe(page))).toMatchObject([
+      { id, message: terms.letter.message },
+    ]);
+    expect((await getSharedGrant(page, { grant: id })).otherTerms).toEqual([first, second]);
+    expect(await given()).toMatchObject([{ id, state: 'running' }]);
+  }
+  await (await world.as('pat')).chart().revoke(ids.at(-1));
+  expect(await given()).toMatchObject([{ id, state: 'revoked' }]);
+});
 
 it('a share that is stopped while it is being lengthened stays stopped', async () => {
   const { network, maria, bob } = await openClinic();

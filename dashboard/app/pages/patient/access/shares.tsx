@@ -15,7 +15,7 @@ import { CallResult } from '../../common/call-result.tsx';
 import { personNameText } from '../../common/name-text.ts';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../../messaging/consult.tsx';
 import { LengthenButton } from '../../sharing/lengthen-button.tsx';
-import { foldLengthened, type Lengthened } from '../../sharing/lengthened-shares.ts';
+import { foldLengthened, unreadOf, type Lengthened } from '../../sharing/lengthened-shares.ts';
 import { PreviewButton } from '../../sharing/preview-button.tsx';
 import { studyRow } from '../../sharing/request-details.tsx';
 import { RevokeDialog } from '../../sharing/revoke-dialog.tsx';
@@ -41,10 +41,7 @@ export function Shares({ ward, list, onDone, height }: SectionProps & { height: 
               key={(row.earlier[0] ?? row).id}
               name={nameOf(row)}
               status={row.obstacle ? <ReadsTag reads={null} obstacle={row.obstacle} /> : untilText(row)}
-              needsAttention={
-                [row, ...row.earlier].some(({ id }) => (unread[id] ?? 0) > 0) ||
-                (hasNewStudies && Boolean(row.invitation))
-              }
+              needsAttention={Boolean(unreadOf(row, unread)) || (hasNewStudies && Boolean(row.invitation))}
               facts={<Facts row={row} hasEnd={row.obstacle !== null} />}
               actions={
                 <>
@@ -179,17 +176,22 @@ function Terms({ row, unread }: { row: GrantRow & { earlier?: GrantRow[] }; unre
   );
 }
 
+const isEnded = ({ state }: GrantRow): boolean => state === 'over' || state === 'revoked';
+
 function EndedShares({ ward, unread, isOpen }: { ward: string; unread: UnreadByShare; isOpen: boolean }) {
   const state = useCall('patient.listGrants', { patient: ward });
   return (
     <CallResult state={state}>
       {(all) => {
-        const ended = all.filter((row) => row.state === 'over' || row.state === 'revoked');
+        // The ended term of a running share stays here while it has replies, because the list above has only running terms.
+        const ended = foldLengthened(all).flatMap((row) =>
+          isEnded(row) ? row : foldLengthened(row.earlier.filter((one) => isEnded(one) && one.id in unread)),
+        );
         return (
           <>
             <ShareAgainNotice shares={all} />
             {ended.length === 0 ? null : (
-              <details open={isOpen || ended.some(({ id }) => (unread[id] ?? 0) > 0)}>
+              <details open={isOpen || ended.some((row) => unreadOf(row, unread))}>
                 <summary>{t('patient.sharing.former')}</summary>
                 <Panel>
                   <ul class="lines">
@@ -202,7 +204,7 @@ function EndedShares({ ward, unread, isOpen }: { ward: string; unread: UnreadByS
                             {t(row.state === 'over' ? 'sharing.state.over' : 'sharing.state.revoked')}
                           </Tag>
                         }
-                        needsAttention={(unread[row.id] ?? 0) > 0}
+                        needsAttention={Boolean(unreadOf(row, unread))}
                         facts={<Facts row={row} hasEnd={row.state === 'over'} />}
                         whoCanEnd="caller"
                         end={null}
