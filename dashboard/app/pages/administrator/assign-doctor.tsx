@@ -39,7 +39,11 @@ export function Page({ parameters }: PageProps) {
   const person = useCall('administrator.getPerson', { id });
   const doctors = useCall('administrator.listAssignableDoctors', undefined);
   return (
-    <PageLayout title={t('administrator.assign.title')} lead={t('administrator.assign.lead')} isWide>
+    <PageLayout
+      title={t('administrator.assign.title')}
+      lead={person.kind === 'ready' && !person.value.hasOnlyCard ? t('administrator.assign.lead') : undefined}
+      isWide
+    >
       <CallResult state={person} what={t('administrator.reading')}>
         {(detail) => (
           <>
@@ -49,9 +53,15 @@ export function Page({ parameters }: PageProps) {
                 <ActorName {...detail} />
               </strong>
             </p>
-            <CallResult state={doctors} what={t('administrator.reading')}>
-              {(all) => <Choice detail={detail} doctors={all} onAssigned={person.reload} />}
-            </CallResult>
+            {detail.hasOnlyCard ? (
+              <Notice tone="wait" {...titleAndText('administrator.assign.card')}>
+                <Link to="/administrator/teams">{t('team.care.title')}</Link>
+              </Notice>
+            ) : (
+              <CallResult state={doctors} what={t('administrator.reading')}>
+                {(all) => <Choice detail={detail} doctors={all} onAssigned={person.reload} />}
+              </CallResult>
+            )}
             <h2>{t('administrator.assign.history')}</h2>
             <AssignmentsTable
               care={detail.care}

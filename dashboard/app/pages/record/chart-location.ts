@@ -17,6 +17,8 @@ export interface ChartLocation {
   readonly base: string;
   /** Set for a colleague who may treat, once his shares have been read. */
   readonly treatment?: Treatment | undefined;
+  /** Set for a clinician who has only the summary, once that is known. */
+  readonly isSummary?: boolean;
 }
 
 /** Stands in a preview's address for the share that the form would create. The form's `to` and `request` follow it. */

@@ -157,12 +157,14 @@ function NothingFound({
 }) {
   if (list.isReadingText) return null;
   if (!list.isComplete) return <EmptyState title={t('record.list.unknown')} />;
-  const none = isSearch ? 'record.list.no-words' : 'record.list.empty';
+  const isShare = chart.reader === 'colleague';
+  const ofKind = isShare ? 'record.list.unshared' : 'record.list.empty';
+  const ofWords = isShare ? 'record.list.no-words.shared' : 'record.list.no-words';
   return (
     <>
-      <EmptyState title={t(chart.reader === 'colleague' ? 'record.list.unshared' : none)}>
+      <EmptyState title={t(isSearch ? ofWords : ofKind)}>
         {isSearch ? <p>{t('record.list.no-words.text')}</p> : null}
-        {isSearch && chart.reader === 'colleague' ? <p>{t('sharing.late.limit')}</p> : null}
+        {isSearch && isShare ? <p>{t('sharing.late.limit')}</p> : null}
       </EmptyState>
       <ProofStatus {...list.proof} />
     </>

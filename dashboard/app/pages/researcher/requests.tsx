@@ -5,7 +5,14 @@ import { PersonName } from '../common/person-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { participantText } from './participant.ts';
 
-const TONES = { open: 'wait', granted: 'good', refused: 'halt' } as const;
+const TONES = {
+  open: 'wait',
+  granted: 'good',
+  refused: 'halt',
+  revoked: 'halt',
+  over: 'plain',
+  'keys-changed': 'wait',
+} as const;
 type Known = keyof typeof TONES;
 const knownOf = (state: string): Known =>
   (Object.keys(TONES) as Known[]).find((each) => each === state) ?? 'open';

@@ -44,6 +44,9 @@ export function Members({ team, onChanged }: { team: string; onChanged: () => vo
       {(view) => (
         <>
           <KeyNotices renewal={view.renewal} earlierKeyHolders={view.earlierKeyHolders} />
+          {view.members.some(({ isLead, isSuspended }) => isLead && !isSuspended) ? null : (
+            <Notice tone="wait" {...titleAndText('team.no-lead')} />
+          )}
           <JobsNotice view={view} />
           <TeamArchive team={team} />
           <MemberTable team={team} view={view} onDone={onDone} />
@@ -108,11 +111,12 @@ function MemberTable({ team, view, onDone }: MembersProps) {
         },
         {
           label: t('team.members.role'),
-          cell: ({ role, job, isLead }) => (
+          cell: ({ role, job, isLead, isSuspended }) => (
             <span>
               {t(role === 'doctor' || job === null ? `shell.role.${role}` : `team.job.${job}`)}{' '}
               {job === null && hasJobs ? <Tag tone="wait">{t('team.job.none')}</Tag> : null}{' '}
-              {isLead ? <Tag>{t('team.members.lead')}</Tag> : null}
+              {isLead ? <Tag>{t('team.members.lead')}</Tag> : null}{' '}
+              {isSuspended ? <Tag tone="halt">{t('account.state.suspended')}</Tag> : null}
             </span>
           ),
         },

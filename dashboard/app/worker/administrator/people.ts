@@ -1,5 +1,6 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import {
+  hasOnlyCard,
   decodeAnyTransaction,
   isCaredFor,
   PERSON_ROLES,
@@ -95,6 +96,8 @@ export interface PersonDetail extends ApplicantRow {
   mayCorrect: boolean;
   /** Whether this is a patient for whom others can currently act. */
   isInCare: boolean;
+  /** Whether the patient has neither an account nor a guardian, so that nobody can accept a doctor. */
+  hasOnlyCard: boolean;
   /** Under rules before version 5, nobody can write to a suspended patient's record or open it in an emergency. */
   suspensionStopsCare: boolean;
   /** Set if suspending this administrator would leave only one, who could not undo it alone. */
@@ -265,12 +268,13 @@ export async function getPerson(
   const id = parseHexId(text);
   const found = await client.people.find(id, options);
   if (found === undefined || found.role === 'device') throw new ClientError('not-found', { what: 'person' });
-  const [home, timeMs, { entries, older }, care, teams] = await Promise.all([
+  const [home, timeMs, { entries, older }, care, teams, isCardOnly] = await Promise.all([
     ownInstitution(client, options),
     appliedAtMs(client, found, options),
     client.people.acts(id, { ...options, limit }).catch(unconfirmed),
     careOf(client, found, limit, options),
     teamsOf(client, found, options),
+    found.role === 'patient' && followState(client, (state, block) => hasOnlyCard(state, id, block), options),
   ]);
   const [recovery, { get, height: headHeight }] = await Promise.all([
     client.recoveries.find(id, options),
@@ -293,6 +297,7 @@ export async function getPerson(
       ? found.approvals.length === 0
       : isInCare && equalBytes(found.home, home.id),
     isInCare,
+    hasOnlyCard: isCardOnly,
     suspensionStopsCare: rules < RULES.suspendedPatients,
     ...((await isOneOfTwo(client, found, options)) && { leavesOneAdministrator: true }),
     care: care.rows,

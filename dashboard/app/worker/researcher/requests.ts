@@ -1,5 +1,6 @@
 import { toHex } from '#crypto';
-import type { StudyTerms } from '#client/sdk';
+import { readGrant, stateKeys } from '#consensus/ledger';
+import { readShareStates, type StudyTerms } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 
@@ -11,6 +12,7 @@ export interface SentRequestRow {
   to: string;
   toName: string;
   isPatient: boolean;
+  /** The request's status or, once its share has ended, that share's state. */
   state: string;
   sentAtMs: number;
   height: number;
@@ -29,7 +31,18 @@ export async function listSentRequests(context: WorkerContext): Promise<SentRequ
   const { client, options } = callerOf(context);
   const requests = await client.sharing.sent(options);
   const recipients = requests.map(({ to }) => to);
-  const who = await lookUpPeople(client, recipients, options);
+  const given = requests.flatMap(({ grant }) => (grant ? [grant] : []));
+  const [who, { get }] = await Promise.all([
+    lookUpPeople(client, recipients, options),
+    client.read(given.map(stateKeys.grant), options),
+  ]);
+  const grants = given.flatMap((id) => readGrant(get, id) ?? []);
+  const stateOf = await readShareStates(client, grants, options);
+  const ended = new Map(
+    grants.flatMap((grant) =>
+      stateOf(grant) === 'running' ? [] : [[toHex(grant.id), stateOf(grant)] as const],
+    ),
+  );
   const rows = await Promise.all(
     requests.map(async (request): Promise<SentRequestRow> => {
       const [patient, to] = [toHex(request.patient), toHex(request.to)];
@@ -39,7 +52,7 @@ export async function listSentRequests(context: WorkerContext): Promise<SentRequ
         to,
         toName: who(to).name,
         isPatient: patient === to,
-        state: request.status,
+        state: (request.grant && ended.get(toHex(request.grant))) ?? request.status,
         sentAtMs: request.timeMs,
         height: request.height,
         refusal: (await client.sharing.refusal(request, options)) ?? '',

@@ -1,6 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import type { Team } from '#consensus/ledger';
-import { TEAM_MEMBERS_MIN } from '#consensus/ledger';
+import { readPerson, stateKeys, TEAM_MEMBERS_MIN, type Team } from '#consensus/ledger';
 import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { listChoices } from '../people/choices.ts';
@@ -20,8 +19,12 @@ export async function getMembers(context: WorkerContext, input: { team: string }
   ];
   const ids = people.map(({ person }) => toHex(person));
   const canManage = isLeadOf(client, team);
-  const [who, hasJobs] = await Promise.all([
+  const [who, { get }, hasJobs] = await Promise.all([
     lookUpPeople(client, ids, options),
+    client.read(
+      people.map(({ person }) => stateKeys.person(person)),
+      options,
+    ),
     areJobsAvailable(client, options),
   ]);
   const eligible = { roles: ['doctor', 'staff'], home: toHex(team.home), except: ids } as const;
@@ -29,7 +32,13 @@ export async function getMembers(context: WorkerContext, input: { team: string }
     ? await listChoices({ client, options }, eligible)
     : { people: [], search: null };
   const canRemove = canManage || context.signedIn().person.role === 'administrator';
-  const members = people.map(({ person, role, isLead, job }) => ({ ...who(person), role, isLead, job }));
+  const members = people.map(({ person, role, isLead, job }) => ({
+    ...who(person),
+    role,
+    isLead,
+    job,
+    isSuspended: readPerson(get, person)?.status === 'suspended',
+  }));
   members.sort(byName);
   const { renewal, earlierKeyHolders } = await pendingKeyWork(client, team, members, options);
   const isMember = team.members.some(({ person }) => equalBytes(person, client.keys.id));
@@ -55,7 +64,7 @@ export async function getMembers(context: WorkerContext, input: { team: string }
 async function pendingKeyWork(
   client: PhrClient,
   team: Team,
-  members: readonly { id: string; name: string; isLead: boolean }[],
+  members: readonly { id: string; name: string; isLead: boolean; isSuspended: boolean }[],
   options: CallOptions,
 ) {
   const [{ isDue, holders, earlierKeyHolders = [] }, mayAnyMember] = await Promise.all([
@@ -71,7 +80,7 @@ async function pendingKeyWork(
       ? 'leads'
       : people.length === 0
         ? 'nobody'
-        : mayAnyMember && members.some(({ isLead }) => isLead)
+        : mayAnyMember && members.some(({ isLead, isSuspended }) => isLead && !isSuspended)
           ? 'holders'
           : 'members';
   const isSettled = !isDue || team.keyNumber === 0 || leads.some(({ id }) => id === toHex(client.keys.id));
