@@ -9,7 +9,7 @@ import { t, withStaffTexts } from '../../i18n/translate.ts';
 import type { ChartWork } from '../../worker/alerts/worklist.ts';
 
 export interface AcknowledgeButtonProps {
-  chart: Pick<ChartWork, 'patient' | 'grant' | 'isReadOnly'>;
+  chart: Pick<ChartWork, 'patient' | 'person' | 'grant' | 'isReadOnly'>;
   records: string[];
   text: string;
   /** Identifies the row that this button belongs to. */

@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { Button, Dialog, fieldErrorIf, Literal, TextArea } from '../../design/index.ts';
 import { whenText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { currentPath } from '../../router/location.ts';
 import { shellDialog } from '../../state/shell-dialog.ts';
@@ -11,6 +12,7 @@ import { refreshWorklist } from '../../state/worklist.ts';
 import type { FormResult } from '../../worker/record/write-records.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
+import { patientNameText } from '../common/name-text.ts';
 import { SavedNotice } from '../entry/saved-notice.tsx';
 import type { AcknowledgeButtonProps } from './acknowledge-button.tsx';
 
@@ -18,6 +20,7 @@ import type { AcknowledgeButtonProps } from './acknowledge-button.tsx';
 export function CommentDialog(props: AcknowledgeButtonProps & { draft: string }) {
   const { chart, records, text, about, subject, onDone } = props;
   const { patient, grant } = chart;
+  const name = patientNameText(chart.person, patient);
   // The title names no test or value, because a note reaches shares that the result is kept out of.
   const title = t(`urgent.comment.about.${subject.kind}`, { time: whenText(subject.when) });
   const form = useDraft(props.draft, { comment: '' }, { label: { title, patient } });
@@ -38,7 +41,12 @@ export function CommentDialog(props: AcknowledgeButtonProps & { draft: string })
     if (!('pending' in note)) close();
   };
   return (
-    <Dialog isOpen title={text} onClose={close} closeLabel={t(written ? 'entry.close' : 'design.cancel')}>
+    <Dialog
+      isOpen
+      title={listText([text, name], ': ')}
+      onClose={close}
+      closeLabel={t(written ? 'entry.close' : 'design.cancel')}
+    >
       <p>
         <Literal>{about}</Literal>
       </p>
@@ -47,7 +55,14 @@ export function CommentDialog(props: AcknowledgeButtonProps & { draft: string })
           form={form}
           call="doctor.addNote"
           check={() => fieldErrorIf(comment.trim() === '', 'comment', t('urgent.comment.missing'))}
-          input={(submission) => ({ patient, ...(grant && { grant }), title, text: comment, submission })}
+          input={(submission) => ({
+            patient,
+            ...(grant && { grant }),
+            title,
+            text: comment,
+            commentsOn: records,
+            submission,
+          })}
           onSent={(note) => void acknowledge(note)}
           title={title}
           action={text}

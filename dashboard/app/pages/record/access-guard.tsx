@@ -12,6 +12,8 @@ import { isStaff } from '../../state/session.ts';
 export function RecordAccessGuard<T>(props: {
   state: CallState<T>;
   chart: ChartLocation;
+  /** The call loads the entry that the address names. */
+  isOneEntry?: boolean;
   children: (value: T) => ComponentChildren;
 }) {
   const { state, chart, children } = props;
@@ -22,6 +24,8 @@ export function RecordAccessGuard<T>(props: {
     state.kind === 'failed' && state.error.code === 'no-access'
       ? refusalOf(state.error, chart, hasEnded)
       : null;
+  if (state.kind === 'failed' && state.error.code === 'not-found' && props.isOneEntry)
+    return <NoSuchEntry chart={chart} />;
   if (refusal === null) return <CallResult state={state}>{children}</CallResult>;
   return (
     <div class="stack" data-code="no-access">
@@ -47,6 +51,17 @@ function refusalOf(error: CallError, { reader, chartRef, base }: ChartLocation, 
     return <NotInCharge error={error} hasEnded={hasEnded} patient={chartRef.patient} />;
   if (reader === 'guardian') return <NotTheGuardian />;
   return chartRef.preview === undefined && reader === 'colleague' ? <ShareEndedNotice /> : null;
+}
+
+/** Trying again would not help. A share does not show whether an entry outside it exists. */
+function NoSuchEntry({ chart: { reader, chartRef, base } }: { chart: ChartLocation }) {
+  return (
+    <div data-code="not-found">
+      <EmptyState {...titleAndText(reader === 'colleague' ? 'record.missing.shared' : 'record.missing')}>
+        {chartRef.grant !== undefined && <Link to={`${base}/request`}>{t('record.missing.ask')}</Link>}
+      </EmptyState>
+    </div>
+  );
 }
 
 export function ShareEndedNotice({ children }: { children?: ComponentChildren }) {

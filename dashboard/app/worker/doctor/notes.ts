@@ -1,5 +1,6 @@
 import { ClientError, nowOf } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
+import { parseHexId } from '../directory.ts';
 import { hasSummaryScope } from '../record/chart-access.ts';
 import { newEntryAccess } from '../record/resolve-access.ts';
 import { saveOrQueue, type FormInput, type FormResult } from '../record/write-records.ts';
@@ -9,6 +10,8 @@ export interface NoteInput extends FormInput {
   /** If it is blank, the note's first words are its title. */
   title: string;
   text: string;
+  /** The hex ids of the results that it comments on. */
+  commentsOn?: readonly string[];
 }
 
 export const CLINICAL_NOTE_LENGTH_MAX = 20_000;
@@ -23,6 +26,7 @@ export async function addNote(context: WorkerContext, input: NoteInput): Promise
   const note = {
     title: input.title.trim() || firstWords(text),
     text,
+    ...(input.commentsOn && { commentsOn: input.commentsOn.map((id) => parseHexId(id)) }),
     date: new Date(nowOf(chart.client)).toISOString(),
     isSummaryScope: input.grant === undefined && (await hasSummaryScope(context, input.patient)),
   };

@@ -93,13 +93,14 @@ it('a comment outlives its row, is saved once, and acknowledges only what was on
   await signIn({ role: 'doctor' });
   await show(() => h('div', {}, shellDialog.value));
   const props = {
-    chart: { patient: 'p', grant: null },
+    chart: { patient: 'p', person: { name: 'KELLER, Maria' }, grant: null },
     text: 'Acknowledge',
     about: 'Potassium 6.9',
     subject: { kind: 'value', when: 0 },
   };
   const row = await show(AcknowledgeButton, { ...props, records: ['seen'] });
   await press(/^Add a comment/);
+  screen.getByRole('dialog', { name: 'Acknowledge: KELLER, Maria' });
   await fill('Comment', 'Phoned him');
   await row.update({ ...props, records: ['seen', 'new'] });
   await row.unmount();

@@ -305,7 +305,11 @@ describe('a form', () => {
   });
 
   it('offers a cancelled comment only for its own result, and opens it from the notice', async () => {
-    const about = { chart: { patient: PATIENT }, text: 'Acknowledge', subject: { kind: 'value', timeMs: 0 } };
+    const about = {
+      chart: { patient: PATIENT, person: { name: '' } },
+      text: 'Acknowledge',
+      subject: { kind: 'value', timeMs: 0 },
+    };
     await show(() => shellDialog.value);
     for (const name of ['sodium', 'INR'])
       await show(AcknowledgeButton, { ...about, about: name, records: [name] });
