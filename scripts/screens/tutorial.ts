@@ -150,7 +150,7 @@ async function review({ open, capture }: TutorialDriver): Promise<void> {
   await select(ove, 'Sharing', 'Who has seen my data');
   for (const line of [
     /Berg shared with Bob/,
-    /Whitfield looked at your record/,
+    /Whitfield looked at the shared part of your record/,
     /Solberg searched .* opened/,
   ])
     await ove.getByText(line).first().waitFor();

@@ -7,6 +7,7 @@ import type { ProgressStep } from '../worker/rpc/protocol.ts';
 import { showIfQueued } from './outbox.ts';
 import { notePageWork } from './page-work.ts';
 import { WITHOUT_KEYS } from './repeated-call.ts';
+import { reportViews, viewsOf } from './reported-views.ts';
 import { session } from './session.ts';
 import { currentPath, trackWrite, type WriteDescription } from './unsaved-writes.ts';
 
@@ -87,7 +88,11 @@ export function useAction<N extends CallName>(
   ): Promise<OutputOf<N> | undefined> => {
     const once = () => call(name, input, { signal, onProgress: setStep }).then(showIfQueued);
     const { patient, person, submission, dryRun } = (input ?? {}) as CommonInput;
-    if (READS.test(name) || UNTRACKED.has(name) || dryRun) return once();
+    if (READS.test(name) || UNTRACKED.has(name) || dryRun)
+      return once().then((output) => {
+        if (isMounted.value) reportViews(viewsOf(name, input, output));
+        return output;
+      });
     if (error === undefined) change.current = description.change ?? JSON.stringify([name, input]);
     const about = { change: change.current, patient: patient || person, submission, path };
     const isComplete = (output: OutputOf<N> | undefined): boolean =>

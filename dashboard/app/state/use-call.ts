@@ -5,6 +5,7 @@ import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
 import type { Interest } from './follow-changes.ts';
 import { interestOf, TASK_LISTS } from './live-reads.ts';
 import { RepeatedCall, type CallProgress } from './repeated-call.ts';
+import { useReportedViews, viewsOf } from './reported-views.ts';
 import { tasksRevision } from './tasks.ts';
 
 export type CallState<T> = CallProgress<T> & { reload: () => void };
@@ -12,7 +13,7 @@ export type CallState<T> = CallProgress<T> & { reload: () => void };
 /**
  * Makes a call when the page is shown, and aborts it when the page is left or the input changes. It is repeated on
  * `reload`, at midnight, when a node that was down is back, and when the patient's data changes (`live-reads.ts`). The previous
- * result stays visible during a repeat.
+ * result stays visible during a repeat. A patient is told that her content was shown (`reported-views.ts`).
  *
  * @param isWanted false leaves the call unmade, and its state `loading`
  */
@@ -57,5 +58,6 @@ function useRepeatedCall<N extends CallName>(
   const isShown = useContext(TabShown);
   useEffect(() => repeated.setShown(isShown), [repeated, isShown]);
   const state: CallState<OutputOf<N>> = { ...repeated.progress.value, reload };
+  useReportedViews(isShown && state.kind === 'ready' ? viewsOf(name, input, state.value) : []);
   return { state, latest };
 }

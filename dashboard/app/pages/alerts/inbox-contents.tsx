@@ -7,10 +7,8 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { isStaff } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
-import { useReportedView } from '../../state/use-reported-view.ts';
 import type { ReviewInput } from '../../worker/alerts/results-to-review.ts';
 import type { ChartWork } from '../../worker/alerts/worklist.ts';
-import type { ChartRef } from '../../worker/record/resolve-access.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { ResourceTitle } from '../record/resource-row.tsx';
 import { resourceTitleText } from '../record/resource-text.ts';
@@ -38,15 +36,9 @@ const inputOf = ({
   sinceMs,
 });
 
-const chartRefOf = ({ chart: { patient }, review: { grants } }: OpenRowProps): ChartRef => ({
-  patient,
-  ...(grants[0] !== undefined && { grant: grants[0] }),
-});
-
 export function OpenResults(row: OpenRowProps) {
   const { patient } = row.chart;
   const state = useCall('doctor.openResultsToReview', inputOf(row));
-  useReportedView(chartRefOf(row), state);
   return (
     <CallResult state={state}>
       {({ results, settled, unreadable = [], left }) => {
@@ -110,7 +102,6 @@ export function OpenResults(row: OpenRowProps) {
 export function OpenLetter(row: OpenRowProps) {
   const { patient } = row.chart;
   const state = useCall('doctor.openLetterToReview', inputOf(row));
-  useReportedView(chartRefOf(row), state);
   return (
     <CallResult state={state}>
       {({ letter, unreadable, own, left }) => {

@@ -18,6 +18,7 @@ import {
 import type { ChartWork, HiddenAlert, ListedChart } from '../../worker/alerts/worklist.ts';
 import { patientNameText } from '../common/name-text.ts';
 import { PatientDoctors } from '../doctor/phone-list.tsx';
+import { listViews, useReportedViews } from '../../state/reported-views.ts';
 import { isStaff } from '../../state/session.ts';
 import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText, ChangedTag } from './alert-value.tsx';
@@ -59,6 +60,8 @@ export function Nothing({ text }: { text: string }) {
 
 export function UrgentPanel() {
   const groups = alertGroups.value;
+  // The worklist is loaded in the background, where nobody sees it.
+  useReportedViews(listViews(groups.map(([{ chart }]) => chart)));
   const hidden = worklist.value?.hidden ?? [];
   const held = worklist.value?.held;
   const count = groups.length + hidden.length + (held?.urgent ?? 0);
@@ -248,6 +251,7 @@ export function AppointmentsPanel() {
     .flatMap((chart) => chart.appointments.map((appointment) => ({ chart, ...appointment })))
     .filter(({ start }) => localDay(start) === today)
     .toSorted((a, b) => sortingMs(a.start) - sortingMs(b.start));
+  useReportedViews(listViews(rows.map(({ chart }) => chart)));
   return (
     <Panel title={t('urgent.today.title')} icon="appointment">
       {rows.length === 0 ? (

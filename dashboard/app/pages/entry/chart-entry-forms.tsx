@@ -106,10 +106,7 @@ export function ResultForm(props: ChartFormProps) {
     (isOther ? typeof result?.value === 'number' : unit !== '');
   // A patient's paper is rarely of today, so its date has no default.
   const day = writesAsClinician(props.chart) ? undefined : parsePastDate(values.day);
-  const unlikely = checkResult(
-    { ...result, test: testName, unit },
-    { value: values.confirmedWarning, onChange: (confirmedWarning) => set({ confirmedWarning }) },
-  );
+  const unlikely = checkResult({ ...result, test: testName, unit }, form);
   const check = (): FieldError[] => [
     ...fieldErrorIf(test === '', 'test', t('entry.result.test.missing')),
     ...fieldErrorIf(isOther && isBlank(name), 'name', t('entry.name.missing')),

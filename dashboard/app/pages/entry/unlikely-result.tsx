@@ -6,6 +6,10 @@ import { t } from '../../i18n/translate.ts';
 
 const FIELD = 'result-confirmed';
 
+interface Confirmed {
+  confirmedWarning: string;
+}
+
 interface TypedResult {
   test: string;
   unit: string;
@@ -13,10 +17,10 @@ interface TypedResult {
   comparator?: CellQuantity['comparator'];
 }
 
-/** @param confirmed the result that the writer has confirmed, as it is kept in the draft */
+/** The draft keeps the result that the writer has confirmed, so that another one asks again. */
 export function checkResult(
   { test, unit, value, comparator }: TypedResult,
-  confirmed: { value: string; onChange: (value: string) => void },
+  form: { values: Confirmed; set: (change: Confirmed) => void },
 ): { problems: FieldError[]; question: ComponentChildren } {
   const range = plausibleResults(test, unit);
   const isUnlikely =
@@ -27,7 +31,7 @@ export function checkResult(
     (value < range.low || value > range.high);
   if (!isUnlikely) return { problems: [], question: null };
   const result = JSON.stringify([test, value, unit]);
-  const isConfirmed = confirmed.value === result;
+  const isConfirmed = form.values.confirmedWarning === result;
   const facts = { sign: test, value: `${value} ${unitText(unit)}`.trim() };
   return {
     problems: fieldErrorIf(!isConfirmed, FIELD, t('entry.result.unlikely.unconfirmed')),
@@ -37,7 +41,7 @@ export function checkResult(
           name={FIELD}
           label={t('entry.check.question')}
           values={isConfirmed ? ['yes'] : []}
-          onChange={(chosen) => confirmed.onChange(chosen.length > 0 ? result : '')}
+          onChange={(chosen) => form.set({ confirmedWarning: chosen.length > 0 ? result : '' })}
           choices={[{ value: 'yes', label: t('entry.result.unlikely.confirm') }]}
         />
       </Notice>

@@ -2,7 +2,6 @@ import { useEffect, useState } from 'preact/hooks';
 import { Button, EmptyState, FocusOnMount, Link, Notice, PageLayout } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
-import { useReportedView } from '../../state/use-reported-view.ts';
 import { call } from '../../worker/rpc/call.ts';
 import type { ConversationRef, ConversationView, MessageView } from '../../worker/messaging/conversation.ts';
 import { dateText } from '../../i18n/format.ts';
@@ -41,7 +40,6 @@ function Conversation({ chart, person }: { chart: ChartLocation; person: string 
   const [count, setCount] = useState(SHOWN);
   const state = useCall('contact.getConversation', { ...about, count });
   useMarkRead(about, state);
-  useReportedView(about, state);
   const conversation = state.kind === 'ready' ? state.value : undefined;
   const name = isDoctor ? personNameText(conversation?.name ?? '', person) : t('contact.doctors');
   const onChange = (): void => {

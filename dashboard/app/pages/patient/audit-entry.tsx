@@ -4,14 +4,13 @@ import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import { listText } from '../../i18n/locale.ts';
-import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { AuditConcern } from './audit-concern.tsx';
 import { actorText, auditEntryText, recipientFacts } from './audit-text.ts';
-import { ResourceRow } from '../record/resource-row.tsx';
+import { useShareTerms } from './use-share-terms.ts';
+import { OpenedEntries } from './opened-entries.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
-import { patientBase } from '../../router/profile-paths.ts';
 import { chartLocation } from '../record/chart-location.ts';
 import { teamText } from '../team/team-fields.tsx';
 
@@ -20,8 +19,6 @@ interface AuditEntryProof {
   signers: string[];
   blockHash: string;
 }
-
-const RECORDS_SHOWN_MAX = 64;
 
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
@@ -38,9 +35,10 @@ export function Page({ parameters }: PageProps) {
 }
 
 function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
+  const [described = row] = useShareTerms(row.ward, [row]);
   return (
     <>
-      <Panel title={auditEntryText(row)}>
+      <Panel title={auditEntryText(described)}>
         <SummaryList
           rows={[
             { label: t('patient.line.who'), value: <Literal>{actorText(row)}</Literal> },
@@ -55,7 +53,7 @@ function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
             { label: t('patient.line.sure'), value: t(`patient.accesses.certainty.${row.assurance}`) },
             row.records.length !== 0 && {
               label: t('patient.line.records'),
-              value: <Records patient={row.ward} ids={row.records} />,
+              value: <OpenedEntries patient={row.ward} ids={row.records} />,
             },
           ]}
         />
@@ -79,33 +77,5 @@ function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
       </Panel>
       <AuditConcern row={row} />
     </>
-  );
-}
-
-/** Lists the records by description, since an id does not tell the patient what was read. */
-function Records({ patient, ids }: { patient: string; ids: readonly string[] }) {
-  const state = useCall('record.listRecordsById', { patient, ids: ids.slice(0, RECORDS_SHOWN_MAX) });
-  return (
-    <CallResult state={state}>
-      {(rows) => (
-        <ul class="lines">
-          {rows.map(({ id, read }) => (
-            <li key={id}>
-              {read === null ? (
-                <a href={`${patientBase(patient)}/records/${id}`}>{t('clinical.untitled')}</a>
-              ) : (
-                <>
-                  <ResourceRow read={read} href={`${patientBase(patient)}/records/${id}`} />
-                  <span class="line-facts">{formatPhrase(read.time)}</span>
-                </>
-              )}
-            </li>
-          ))}
-          {rows.length < ids.length ? (
-            <li>{t('patient.line.others', { count: ids.length - rows.length })}</li>
-          ) : null}
-        </ul>
-      )}
-    </CallResult>
   );
 }

@@ -17,7 +17,7 @@ import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import type { RefusalRow } from '../../worker/patient/audit-log.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
-import { automaticChecks, groupIntoVisits } from '../../worker/patient/visits.ts';
+import { automaticChecks, groupIntoVisits, leadOf, summarizeVisit } from '../../worker/patient/visits.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { actorText, auditEntryText, isByApp, recipientFacts, visitText } from './audit-text.ts';
 import { CallResult } from '../common/call-result.tsx';
@@ -27,6 +27,8 @@ import { ActionStatus } from '../common/action-status.tsx';
 import type { PageProps } from '../../router/route.ts';
 import { patientBase } from '../../router/profile-paths.ts';
 import { chartLocation } from '../record/chart-location.ts';
+import { OpenedEntries } from './opened-entries.tsx';
+import { useShareTerms } from './use-share-terms.ts';
 import { textFor } from './ward-text.ts';
 
 type Filter = 'others' | 'all';
@@ -37,8 +39,10 @@ export function Page({ parameters }: PageProps) {
   const [limit, setLimit] = useState(2 * SHOW_MORE_COUNT);
   const state = useCall('patient.getAuditLog', { limit, patient });
   const [filter, setFilter] = useState<Filter>('others');
+  const rows = useShareTerms(patient, state.kind === 'ready' ? state.value.rows : []);
   return (
     <PageLayout title={textFor(patient, 'patient.accesses.title')} isWide>
+      <Readers patient={patient} />
       <Chips<Filter>
         label={t('patient.accesses.filter')}
         value={filter}
@@ -52,7 +56,7 @@ export function Page({ parameters }: PageProps) {
         {(view) => (
           <>
             <AuditEntryList
-              rows={view.rows.filter((row) => filter === 'all' || !row.isOwn)}
+              rows={rows.filter((row) => filter === 'all' || !row.isOwn)}
               checks={automaticChecks(view.rows)}
               isWhole={view.older === 0}
             />
@@ -74,6 +78,33 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
+/** It covers the whole history, and so loads only on request. */
+function Readers({ patient }: { patient: string }) {
+  const [isOpen, setOpen] = useState(false);
+  const state = useCall('patient.listReaders', { patient }, isOpen);
+  return (
+    <details class="panel" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{textFor(patient, 'patient.accesses.readers')}</summary>
+      <p class="soft">{t('patient.accesses.readers.text')}</p>
+      {isOpen && (
+        <CallResult state={state}>
+          {(readers) =>
+            readers.length === 0 ? (
+              <EmptyState title={t('patient.accesses.readers.none')} />
+            ) : (
+              <ul class="lines">
+                {readers.map(({ row, visits }) => (
+                  <Visit key={row.position} rows={[row]} visits={visits} />
+                ))}
+              </ul>
+            )
+          }
+        </CallResult>
+      )}
+    </details>
+  );
+}
+
 /** One of the two lists that cover the whole history at once, and so load only on request. */
 function KeyHistory({ patient, list }: { patient: string; list: 'keys' | 'card' }) {
   const [isOpen, setOpen] = useState(false);
@@ -89,8 +120,8 @@ function KeyHistory({ patient, list }: { patient: string; list: 'keys' | 'card' 
               <EmptyState title={t(`team.history.${list}.none`)} />
             ) : (
               <ul class="lines">
-                {groupIntoVisits(history[list]).map((visit) => (
-                  <Visit key={visit.at(-1)?.position} rows={visit} />
+                {history[list].map((row) => (
+                  <Visit key={row.position} rows={[row]} />
                 ))}
               </ul>
             )
@@ -166,33 +197,42 @@ function Entries({ rows }: { rows: readonly AuditEntryView[] }) {
 const ROLES = ['doctor', 'staff', 'researcher', 'auditor'] as const;
 
 /** One audit entry, or a visit's entries under their summary. */
-function Visit({ rows }: { rows: readonly AuditEntryView[] }) {
-  const newest = rows.find(({ isView }) => isView) ?? rows[0];
-  if (newest === undefined) return null;
-  const role = ROLES.find((one) => one === newest.actorRole);
+function Visit({ rows, visits = 0 }: { rows: readonly AuditEntryView[]; visits?: number }) {
+  const [isOpen, setOpen] = useState(false);
+  const lead = leadOf(rows);
+  if (lead === undefined) return null;
+  const role = ROLES.find((one) => one === lead.actorRole);
+  const { records } = summarizeVisit(rows);
   return (
     <li>
       {rows.length === 1 ? (
-        <a class="line-title" href={`${patientBase(newest.ward)}/accesses/${newest.position}`}>
-          {auditEntryText(newest)}
+        <a class="line-title" href={`${patientBase(lead.ward)}/accesses/${lead.position}`}>
+          {auditEntryText(lead)}
         </a>
       ) : (
-        <details>
-          <summary class="line-title">{visitText(newest, rows)}</summary>
+        <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+          <summary class="line-title">{visitText(lead, rows)}</summary>
           <Entries rows={rows} />
+          {isOpen && records.length > 0 && (
+            <>
+              <p class="soft small">{t('patient.accesses.entries')}</p>
+              <OpenedEntries patient={lead.ward} ids={records} />
+            </>
+          )}
         </details>
       )}
       <span class="line-facts">
-        <Time atMs={newest.timeMs} />
+        <Time atMs={lead.timeMs} />
         {role === undefined ? null : (
           <span>
             {t(`shell.role.${role}`)}
             {t('design.comma')}
-            <Literal>{newest.actorHome}</Literal>
+            <Literal>{lead.actorHome}</Literal>
           </span>
         )}
-        {isByApp(newest) ? <span>{t('patient.accesses.automatic')}</span> : null}
-        {recipientFacts(newest).map(({ label, text }) => (
+        {visits > 1 && <span>{t('patient.accesses.visits', { number: visits })}</span>}
+        {isByApp(lead) ? <span>{t('patient.accesses.automatic')}</span> : null}
+        {recipientFacts(lead).map(({ label, text }) => (
           <span key={label}>
             {t('patient.recipient.label', { label })} <Literal>{text}</Literal>
           </span>

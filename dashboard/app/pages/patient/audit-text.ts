@@ -1,5 +1,5 @@
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
-import { summarizeVisit } from '../../worker/patient/visits.ts';
+import { isReading, summarizeVisit } from '../../worker/patient/visits.ts';
 import { hasTranslation, t } from '../../i18n/translate.ts';
 import type { TranslationKey } from '../../i18n/catalogue-en.ts';
 import { personNameText } from '../common/name-text.ts';
@@ -16,15 +16,11 @@ export function actorText({ actorName, actorRole, actorHome, actor, isOwn, ward 
   return personNameText('', actor);
 }
 
-const isReading = ({ kind, action }: AuditEntryView): boolean =>
-  kind === 'access.request' ||
-  kind === 'access.search' ||
-  (kind === 'access.report' && (action === 'open' || action === 'search'));
-
 /** The app of a clinician or a guardian also reads by itself, so such an entry does not say that a person looked. */
 export const isByApp = (row: AuditEntryView): boolean =>
   isReading(row) &&
   !row.isView &&
+  !row.part &&
   !row.isOwn &&
   !row.recipient &&
   ['doctor', 'staff', 'patient'].includes(row.actorRole);
@@ -35,7 +31,11 @@ const readerText = (row: AuditEntryView): string =>
 /** An audit entry as a sentence. */
 export function auditEntryText(row: AuditEntryView): string {
   const name = readerText(row);
-  if (row.isView) return textFor(row.ward, 'patient.accesses.viewed', { name });
+  if (row.part) return textFor(row.ward, `patient.accesses.viewed.${row.part}`, { name });
+  if (row.isView)
+    return textFor(row.ward, row.grant ? 'patient.accesses.viewed.shared' : 'patient.accesses.viewed', {
+      name,
+    });
   const subject = row.team?.name ?? (row.subject === '' ? '' : personNameText(row.subjectName, row.subject));
   const variant = row.kind === 'key.request' && row.team !== null ? 'team' : row.action;
   const names = [row.act, variant === '' ? row.kind : `${row.kind}.${variant}`];
@@ -45,12 +45,12 @@ export function auditEntryText(row: AuditEntryView): string {
   return textFor(row.ward, (key as ActKey | undefined) ?? other, facts);
 }
 
-/** The entries of one visit as a sentence. */
-export function visitText(newest: AuditEntryView, visit: readonly AuditEntryView[]): string {
+/** The entries of one visit as a sentence. `lead` is the one that names it. */
+export function visitText(lead: AuditEntryView, visit: readonly AuditEntryView[]): string {
   const { records, hasSearch } = summarizeVisit(visit);
-  if (newest.isView) return auditEntryText(newest);
-  if (!hasSearch || records.length === 0) return auditEntryText({ ...newest, records });
-  return textFor(newest.ward, 'patient.accesses.visit', { name: readerText(newest), count: records.length });
+  if (lead.isView || lead.part) return auditEntryText(lead);
+  if (!hasSearch || records.length === 0) return auditEntryText({ ...lead, records });
+  return textFor(lead.ward, 'patient.accesses.visit', { name: readerText(lead), count: records.length });
 }
 
 const PURPOSES = ['TREAT', 'ETREAT', 'HPAYMT', 'HOPERAT', 'HRESCH', 'PUBHLTH', 'PATRQT'] as const;

@@ -18,7 +18,6 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DeviceRow } from '../../worker/patient/devices.ts';
 import type { DeviceReading } from '../../worker/patient/device-readings.ts';
-import { useReportedView } from '../../state/use-reported-view.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { inOwnUnit } from '../record/measurements/other-units.ts';
 import { deviceName } from './device-name.ts';
@@ -46,7 +45,6 @@ export function Page({ parameters }: PageProps) {
   const { patient } = chart.chartRef;
   const state = useCall('patient.listDevices', { patient });
   const readings = useCall('patient.listDeviceReadings', { patient });
-  useReportedView(chart.chartRef, readings);
   const { asked, ask, height, ...answer } = useConfirmation<DeviceRow>(state.reload);
   const gateway = useCall('patient.getAppStatus', { patient });
   const apps = gateway.kind === 'ready' ? gateway.value.apps : null;

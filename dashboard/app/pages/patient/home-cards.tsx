@@ -15,7 +15,6 @@ import {
 } from '../../design/index.ts';
 import { patientBase } from '../../router/profile-paths.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
-import { useReportedView } from '../../state/use-reported-view.ts';
 import { useWatchedChart } from '../../state/use-watched-chart.ts';
 import type { PatientHome } from '../../worker/patient/home.ts';
 import type { PatientAlerts } from '../../worker/alerts/calls.ts';
@@ -67,7 +66,6 @@ function Cards({
   useWatchedChart({ patient: ward });
   const news = useCall('news.list', { patient: ward });
   const keyInformation = useCall('record.getKeyInformation', { patient: ward });
-  useReportedView({ patient: ward }, keyInformation);
   const measurements = useLatest({ patient: ward }, keyInformation);
   const latest = measurements.state;
   const facts = keyInformation.kind === 'ready' ? keyInformation.value : undefined;

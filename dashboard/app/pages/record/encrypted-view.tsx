@@ -2,7 +2,6 @@ import './document.css';
 import { Link, Literal, Notice, PageLayout, Panel, ProofStatus, SummaryList } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
-import { useReportedView } from '../../state/use-reported-view.ts';
 import type { EncryptedView, RecordView } from '../../worker/record/record-view.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { numberText } from '../../i18n/format.ts';
@@ -22,11 +21,10 @@ export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
   const state = useCall('record.encryptedView', { ...chart.chartRef, record: id });
   const readable = useCall('record.recordView', { ...chart.chartRef, record: id });
-  useReportedView(chart.chartRef, readable);
   useFrameBanner(readable);
   return (
     <PageLayout title={t('record.node.title')} lead={t('record.node.lead')} isWide>
-      <RecordAccessGuard state={state} chart={chart}>
+      <RecordAccessGuard state={state} chart={chart} isOneEntry>
         {(view) => (
           <>
             {readable.kind === 'ready' ? <ChartBanner banner={readable.value.banner} chart={chart} /> : null}

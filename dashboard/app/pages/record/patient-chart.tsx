@@ -5,7 +5,6 @@ import { useRef, useState } from 'preact/hooks';
 import { GapNotice, outdatedOf, OutdatedResult, PageLayout, TabList, Tabs } from '../../design/index.ts';
 import { currentQuery, navigate } from '../../router/location.ts';
 import { useCall, type CallState } from '../../state/use-call.ts';
-import { useReportedView } from '../../state/use-reported-view.ts';
 import { useWatchedChart } from '../../state/use-watched-chart.ts';
 import type { BannerView, KeyInformationView } from '../../worker/record/key-information.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
@@ -82,7 +81,6 @@ function Chart(props: PatientChartProps & { open: OpenForm | undefined }) {
   isRead.current ||= page?.hasBanner !== true;
   const input = { ...chart.chartRef, ...(isWhole && { isWhole }) };
   const state = useCall('record.getKeyInformation', input, isRead.current);
-  useReportedView(chart.chartRef, state);
   const [ofPage, setOfPage] = useState<PageBanner>();
   const isWholeView = state.kind === 'ready' && !state.isPart;
   // The banner of a page that was left follows no change.

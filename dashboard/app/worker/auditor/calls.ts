@@ -1,5 +1,7 @@
-import { lookUpPeople } from '../directory.ts';
+import { isRecallLine } from '#client/sdk';
+import { lookUpPeople, lookUpPerson, parseHexId } from '../directory.ts';
 import { applyEmergencyAction, emergencyRows } from '../emergencies.ts';
+import { findReaders } from '../patient/readers.ts';
 import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
 import { getReaderActivity } from './activity.ts';
 import { getEventPage } from './events.ts';
@@ -15,6 +17,26 @@ export const auditorCalls = {
   'auditor.replayAndReport': replayAndReport,
   'auditor.getEventPage': getEventPage,
   'auditor.getReaderActivity': getReaderActivity,
+  /** Everybody who has opened this account's record; null if it is not a patient's. */
+  'auditor.listReaders': async (context: WorkerContext, { account }: { account: string }) => {
+    const { client, options } = callerOf(context);
+    if ((await lookUpPerson(client, account, options)).role !== 'patient') return null;
+    const readers = await findReaders({ client, patient: parseHexId(account), options }, { hasKeys: false });
+    const who = await lookUpPeople(
+      client,
+      readers.map(({ id }) => id),
+      options,
+    );
+    return readers.map(({ id, line, isView, visits }) => ({
+      person: who(id),
+      kind: line.kind,
+      code: line.action,
+      timeMs: line.timeMs,
+      isView,
+      isRecall: isRecallLine(line),
+      visits,
+    }));
+  },
   'auditor.listEmergencies': async (context: WorkerContext, { limit }: { limit: number }) =>
     emergencyRows(context.signedIn().client, { isEverywhere: true, limit }, callOptions(context)),
   'auditor.listUnusualEmergencies': listUnusualEmergencies,

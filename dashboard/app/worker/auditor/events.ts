@@ -1,7 +1,9 @@
 import { fromHex, toHex } from '#crypto';
 import { readCount } from '#consensus/ledger';
 import {
+  findChartViews,
   followState,
+  isRecallLine,
   mapPerClient,
   type CallOptions,
   type EventRange,
@@ -56,7 +58,8 @@ export interface EventRow {
 }
 
 export interface EventPage {
-  rows: EventRow[];
+  /** `isView`: the event says that a person opened the chart. `isRecall`: a recall list read it. */
+  rows: (EventRow & { isView: boolean; isRecall: boolean })[];
   /** The number of scanned events that match the filter. */
   found: number;
   /** Where to continue scanning, and the time reached; null if no older event can match. */
@@ -95,13 +98,40 @@ export async function getEventPage(
   if (isOpen(filter)) {
     const { entries, older } = await client.chain.events({ ...options, limit: shown });
     const [rows, total] = [await eventRows(client, entries, options), entries.length + older];
-    return { rows, found: total, total, next: null, isWithoutRecords: false, ...proof };
+    return {
+      rows: await markViews(client, rows, options),
+      found: total,
+      total,
+      next: null,
+      isWithoutRecords: false,
+      ...proof,
+    };
   }
   const range = { ...(await rangeOf(client, filter, options)), ...(before === undefined ? {} : { before }) };
   const { rows, next, total } = await loadEventBatch(client, range, height, options);
   const matching = matchingRows(rows, filter, range);
   const isWithoutRecords = range.patient !== undefined;
-  return { rows: matching.slice(0, shown), found: matching.length, total, next, isWithoutRecords, ...proof };
+  const marked = await markViews(client, matching.slice(0, shown), options);
+  return { rows: marked, found: matching.length, total, next, isWithoutRecords, ...proof };
+}
+
+async function markViews(
+  client: PhrClient,
+  rows: readonly EventRow[],
+  options: CallOptions,
+): Promise<EventPage['rows']> {
+  const lineOf = ({ kind, code, records, transaction }: EventRow) => ({
+    kind,
+    action: code,
+    records: { length: records },
+    transaction: fromHex(transaction),
+  });
+  const views = await findChartViews(client, rows.map(lineOf), options);
+  return rows.map((row) => ({
+    ...row,
+    isView: views.has(row.transaction),
+    isRecall: isRecallLine(lineOf(row)),
+  }));
 }
 
 type EventBatch = Omit<LedgerEventPage, 'entries'> & { rows: EventRow[] };

@@ -3,9 +3,12 @@ import { isSameId } from '#consensus/ledger';
 import {
   findChartViews,
   isLineScope,
+  isRecallLine,
   recordedBy,
+  viewedPartOf,
   type DisclosureRecipient,
   type NumberedAuditLine,
+  type ViewedPart,
 } from '#client/sdk';
 import { lookUpPeople } from '../directory.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
@@ -35,6 +38,8 @@ export interface AuditEntryView {
   actorHome: string;
   /** Whether the entry says that a person opened the chart. */
   isView: boolean;
+  /** What the person was shown, if the entry names a part of the chart or a list. */
+  part: ViewedPart | 'recall' | null;
   /** Whether the user is the actor. */
   isOwn: boolean;
   /** Hex id of the reader's ward; empty in the reader's own history. */
@@ -126,6 +131,7 @@ export async function describeAuditEntries(
   return rows.map((row, i): AuditEntryView => {
     const [actor, subject] = [toHex(row.actor), row.subject === null ? '' : toHex(row.subject)];
     const team = teamIn(row);
+    const part = isRecallLine(row) ? 'recall' : (viewedPartOf(recipients[i]) ?? null);
     return {
       position: row.position,
       kind: row.kind,
@@ -136,12 +142,13 @@ export async function describeAuditEntries(
       actorRole: who(actor).role,
       actorHome: who(actor).home,
       isView: views.has(toHex(row.transaction)),
+      part,
       isOwn: actor === reader,
       ward: own === reader ? '' : own,
       subject,
       subjectName: nameOf(subject),
       team: team && teamOf(team),
-      recipient: recipients[i] ?? null,
+      recipient: part === null ? (recipients[i] ?? null) : null,
       records: row.records.map(toHex),
       height: row.height,
       timeMs: row.timeMs,

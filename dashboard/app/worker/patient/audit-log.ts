@@ -19,6 +19,7 @@ import {
   type AuditEntryPage,
   type AuditEntryView,
 } from './audit-entries.ts';
+import { findReaders } from './readers.ts';
 import { encodeGenesis } from '#consensus/ledger';
 import { auditEventsOf } from '#client/clinical';
 
@@ -119,6 +120,17 @@ export async function exportAuditLog(
     mediaType: 'application/fhir+ndjson',
     bytes: new TextEncoder().encode(`${events.join('\n')}\n`),
   };
+}
+
+/** Everybody who has opened the record, each with one entry and the number of visits. */
+export async function listReaders(context: WorkerContext, input: WriteTarget) {
+  const chart = await requireWriteAccess(context, input.patient);
+  const readers = await findReaders(chart, { hasKeys: true });
+  const rows = await describeAuditEntries(
+    chart,
+    readers.map(({ line }) => line),
+  );
+  return rows.map((row, i) => ({ row, visits: readers[i]?.visits ?? 0 }));
 }
 
 /**

@@ -51,6 +51,7 @@ export const patientCalls = {
   'patient.importFile': lazyCall(imports, (module) => module.importFile),
   'patient.downloadAll': lazyCall(download, (module) => module.downloadAll),
   'patient.getAuditLog': lazyCall(auditLog, (module) => module.getAuditLog),
+  'patient.listReaders': lazyCall(auditLog, (module) => module.listReaders),
   'patient.exportAuditLog': lazyCall(auditLog, (module) => module.exportAuditLog),
   'patient.getAuditEntryProof': lazyCall(auditLog, (module) => module.getAuditEntryProof),
   'patient.listGrants': lazyCall(sharing, (module) => module.listGrants),

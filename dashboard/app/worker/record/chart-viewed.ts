@@ -1,5 +1,14 @@
 import { MINUTE_MS, sleep } from '#base';
-import { isReplaced, mapPerClient, reportChartView, type Chart, type Hit } from '#client/sdk';
+import { toHex } from '#crypto';
+import {
+  isLedgerRefusal,
+  isReplaced,
+  mapPerClient,
+  reportChartView,
+  type Chart,
+  type Hit,
+  type ViewedPart,
+} from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf } from './chart-access.ts';
@@ -12,25 +21,32 @@ const REPEAT_MS = 15 * MINUTE_MS;
 const OPENING_MS = MINUTE_MS;
 const LOOK_MS = 250;
 
-/** When a view was last reported, by the hex id of the grant or the patient. */
+/** When a view was last reported, by the hex id of the grant, or that of the patient and the part. */
 const reportedMs = mapPerClient<number>();
 
-/** Tells the patient that a person has her chart on screen. */
-export async function reportViewed(context: WorkerContext, { patient, grant }: ChartRef): Promise<void> {
+export interface View extends Pick<ChartRef, 'patient' | 'grant'> {
+  part?: ViewedPart;
+}
+
+/** Tells the patient that a person has her content on screen. */
+export async function reportViewed(context: WorkerContext, { patient, grant, part }: View): Promise<void> {
   const { client } = context.signedIn();
-  const [reported, name] = [reportedMs(client), grant ?? patient];
-  if (Date.now() - (reported.get(name) ?? -Infinity) < REPEAT_MS) return;
+  const reported = reportedMs(client);
+  const name = grant ?? `${patient} ${part ?? ''}`;
+  if (patient === toHex(client.keys.id) || Date.now() - (reported.get(name) ?? -Infinity) < REPEAT_MS) return;
   reported.set(name, Date.now());
-  const options = { signal: context.signal };
+  const options = { signal: context.signal, reports: 'later' } as const;
   try {
-    if (grant === undefined) return await reportChartView(client, { patient: parseHexId(patient) }, options);
+    if (grant === undefined)
+      return await reportChartView(client, { patient: parseHexId(patient), part }, options);
     const access = await requireReadAccess(context, { patient, grant });
     const hit = await findOpened(chartOf(access), context.signal);
     if (hit === undefined) return void reported.delete(name);
     const shared = { grant: parseHexId(grant), record: hit.recordId };
     await reportChartView(client, { patient: access.patient, shared }, options);
   } catch (error) {
-    reported.delete(name);
+    // The ledger would refuse the same report again.
+    if (!isLedgerRefusal(error, 'not-permitted')) reported.delete(name);
     throw error;
   }
 }

@@ -159,7 +159,9 @@ describe('from registration to revocation', () => {
       name: uiText('patient.act.access.request', { name: 'Bob Whitfield’s app', count: 1 }),
     });
     await activate(
-      of(maria).locator('summary', { hasText: uiText('patient.accesses.viewed', { name: 'Bob Whitfield' }) }),
+      of(maria).locator('summary', {
+        hasText: uiText('patient.accesses.viewed.shared', { name: 'Bob Whitfield' }),
+      }),
     );
     await activate(line);
     await of(maria)

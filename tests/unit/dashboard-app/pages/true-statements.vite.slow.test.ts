@@ -15,7 +15,6 @@ import { CoverPanel } from '../../../../dashboard/app/pages/team/cover.tsx';
 import { ReferralActions } from '../../../../dashboard/app/pages/team/referral.tsx';
 import { Observations } from '../../../../dashboard/app/pages/team/ward-cells.tsx';
 import { AdviceBanner } from '../../../../dashboard/app/shell/advice-banner.tsx';
-import { useReportedView } from '../../../../dashboard/app/state/use-reported-view.ts';
 import {
   fill,
   noticeTones,
@@ -158,18 +157,6 @@ it('gives a doctor whom two people have named as cover one row, with the later e
   await press(`${t('team.end-cover')}: Bob`);
   await press(within(screen.getByRole('dialog')).getByRole('button', { name: t('team.end-cover') }));
   await vi.waitFor(() => expect(worker.inputs('team.endCover')).toMatchObject([{ seen: ['g', 's'] }]));
-});
-
-it('goes on reporting a reader while she uses the page, and not while it is only left open', async () => {
-  await signIn({ role: 'doctor' });
-  await show(() => useReportedView({ patient: 'p' }, { kind: 'ready' }) ?? null);
-  const reports = () => worker.inputs('record.reportViewed').length;
-  await settle(() => document.dispatchEvent(new Event('pointerdown')));
-  using _ = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 20 * 60_000);
-  await settle();
-  expect(reports()).toBe(1);
-  await settle(() => document.dispatchEvent(new Event('pointerdown')));
-  expect(reports()).toBe(2);
 });
 
 it('says that the list of duplicates lacks a patient whom the roster does not name', async () => {

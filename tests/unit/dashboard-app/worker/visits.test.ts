@@ -26,7 +26,7 @@ it('the list counts each record of a visit once', async () => {
   expect([visit?.length, summarizeVisit(visit!).records.length, others]).toEqual([2, 5, []]);
 });
 
-it('groups a team’s automatic key checks into one row, but lists each read and its key request separately', () => {
+it('groups a team’s automatic key checks into one row, but lists a read with its own key request', () => {
   const check = { kind: 'key.request', action: '', subject: 'ward', team: { name: 'Ward' } };
   const reading = { kind: 'access.report', action: 'open', subject: '', team: null };
   const rows = [
@@ -44,7 +44,7 @@ it('groups a team’s automatic key checks into one row, but lists each read and
   const checks = automaticChecks(rows);
   expect([...checks]).toEqual([7, 6, 1, 0]);
   const groups = groupIntoVisits(rows, checks).map((group) => group.map(({ position }) => position));
-  expect(groups).toEqual([[7, 6], [5], [4], [3], [2], [1, 0]]);
+  expect(groups).toEqual([[7, 6], [5], [4], [3, 2], [1, 0]]);
 });
 
 it('one visit has a reader’s searches and openings under every share, and no other act, reader or recipient', () => {

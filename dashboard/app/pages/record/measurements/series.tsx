@@ -3,7 +3,6 @@ import { useEffect, useState } from 'preact/hooks';
 import { Chips, EmptyState, GapNotice, Link, PageLayout, ProofStatus } from '../../../design/index.ts';
 import type { PageProps } from '../../../router/route.ts';
 import { useCall } from '../../../state/use-call.ts';
-import { useReportedView } from '../../../state/use-reported-view.ts';
 import { useWatchedChart } from '../../../state/use-watched-chart.ts';
 import { measurementName } from '../../../i18n/clinical-names.ts';
 import { t } from '../../../i18n/translate.ts';
@@ -29,7 +28,6 @@ export function Page({ parameters }: PageProps) {
   const period = chosen ?? 'month';
   useWatchedChart(chart.chartRef);
   const state = useCall('record.loadSeriesPlots', { ...chart.chartRef, code, days: PERIOD_DAYS[period] });
-  useReportedView(chart.chartRef, state);
   useFrameBanner(state);
   const title =
     code === 'all' ? t('record.series.all') : measurementName(PRESSURES.includes(code) ? '85354-9' : code);
