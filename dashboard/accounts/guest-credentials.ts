@@ -32,7 +32,7 @@ const CENSUS_MS = HOUR_MS;
 const OWNERS_AT_ONCE = 200;
 
 interface GuestCredentialsInit {
-  readonly services: Pick<NodeServices, 'account' | 'credentialChanges' | 'lag' | 'nodeId' | 'status'>;
+  readonly services: Pick<NodeServices, 'account' | 'credentialChanges' | 'keyChangeTimes' | 'lag' | 'nodeId' | 'status'>;
   readonly wraps: WrapStore;
   readonly sessions: Pick<Sessions, 'endOthers'>;
   readonly clock: Clock;
@@ -169,7 +169,7 @@ export class GuestCredentials {
       wraps.together(() => {
         for (const id of owners) {
           const owner = services.account(id);
-          if (owner) adoptCredentials(wraps, owner, wraps.list(id));
+          if (owner) adoptCredentials(wraps, owner, wraps.list(id), () => services.keyChangeTimes(id));
           if (owner && this.#isGuest(owner)) this.#guests.add(toHex(id));
           else this.#guests.delete(toHex(id));
         }

@@ -5,9 +5,13 @@
  * The node cannot see which keys a credential opens. It notes how many changes of keys its owner had when it was stored,
  * and which changes began here. Such a change stores the new passphrase under the old keys, and removes the old one itself.
  */
+import { MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
 import type { LedgerAccount } from '#node/services';
 import type { StoredWrap, WrapStore } from './wrap-store.ts';
+
+/** A change of keys stores its two recovery codes at most this long before its passphrase. */
+const STAGING_MS = 10 * MINUTE_MS;
 
 type Notes = Pick<WrapStore, 'noteNumber' | 'notedNumber'>;
 
@@ -29,15 +33,28 @@ export function noteCredential(
   if (kind !== 'recovery-code') notes.noteNumber(storedAfter(lookup), changes);
 }
 
-/** Takes the credentials of an earlier release or a restore to open their owner's present keys. */
-export function adoptCredentials(notes: Notes, owner: LedgerAccount, held: readonly StoredWrap[]): void {
+/**
+ * Makes the notes for the credentials of an earlier release or a restore, from the times at which they were stored.
+ * @param changeTimes returns when the owner's keys changed, or undefined while the node lacks one of those blocks
+ */
+export function adoptCredentials(
+  notes: Notes,
+  owner: LedgerAccount,
+  held: readonly StoredWrap[],
+  changeTimes: () => readonly number[] | undefined,
+): void {
   const codes = held.filter(({ kind }) => kind === 'recovery-code');
   const unknown = held.filter(
     (wrap) => !codes.includes(wrap) && notes.notedNumber(storedAfter(wrap.lookup)) === undefined,
   );
-  for (const { lookup } of unknown) notes.noteNumber(storedAfter(lookup), changesOf(owner));
-  // A change may have been interrupted after it had stored the new passphrase.
-  if (unknown.length > 0 && codes.length > 1) notes.noteNumber(begunHere(owner, changesOf(owner)), 1);
+  const times = unknown.length > 0 && changesOf(owner) > 0 ? changeTimes() : [];
+  if (times === undefined) return;
+  for (const { lookup, createdAtMs } of unknown) {
+    const changes = times.filter((timeMs) => timeMs <= createdAtMs).length;
+    notes.noteNumber(storedAfter(lookup), changes);
+    if (codes.filter((code) => code.createdAtMs > createdAtMs - STAGING_MS).length > 1)
+      notes.noteNumber(begunHere(owner, changes), 1);
+  }
 }
 
 export const forgetCredential = (notes: Notes, lookup: Uint8Array): void =>

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { HOUR_MS } from '#base';
 import { sha256, utf8 } from '#crypto';
 import type { WrapKind } from '#node/api';
 import type { LedgerAccount } from '#node/services';
@@ -24,31 +25,45 @@ it.each<[Step[], boolean]>([
   [['is erased'], true],
   [['upgrade', 'replaces'], true],
   [['begins here', 'upgrade', 'replaces'], false],
+  [['replaces', 'upgrade'], true],
+  [['replaces', 'sets it again', 'upgrade'], false],
+  [['is recovered', 'upgrade'], false],
+  [['begins here', 'replaces', 'upgrade'], false],
+  [['begins here', 'replaces', 'replaces', 'upgrade'], true],
+  [['begins here', 'replaces', 'sets it again', 'upgrade', 'replaces'], true],
 ])('after %j, a passphrase is refused: %s', (steps, isRefused) => {
   const wraps = new WrapStore(':memory:', idOf('decoy'));
   const keyChanges = { count: 0, untilRecovery: 0 };
   const owner = { id: idOf('ann'), role: 'patient', state: 'active', keyChanges } as LedgerAccount;
+  const changeTimes: number[] = [];
+  let nowMs = 0;
   let isNoting = !steps.includes('upgrade');
   const store = (name: string, kind: WrapKind): void => {
     const wrap = { lookup: idOf(name), kind, box: idOf('box'), label: idOf('label') };
     const earlier = wraps.list(owner.id);
-    wraps.put(owner.id, wrap, 1);
+    wraps.put(owner.id, wrap, nowMs);
     if (isNoting) noteCredential(wraps, owner, wrap, earlier);
   };
   store('passphrase', 'passphrase');
   store('code', 'recovery-code');
   const take: Record<Step, () => unknown> = {
-    'begins here': () => store('former roots', 'recovery-code'),
-    replaces: () => (keyChanges.count += 1),
-    'is recovered': () => (keyChanges.untilRecovery = keyChanges.count += 1),
+    'begins here'() {
+      for (const name of ['former roots', 'new code']) store(name, 'recovery-code');
+      store('passphrase', 'passphrase');
+    },
+    replaces: () => (keyChanges.count = changeTimes.push(nowMs)),
+    'is recovered': () => (keyChanges.untilRecovery = keyChanges.count = changeTimes.push(nowMs)),
     'is erased': () => (owner.state = 'revoked'),
     'sets it again': () => store('passphrase', 'passphrase'),
     upgrade() {
       isNoting = true;
-      adoptCredentials(wraps, owner, wraps.list(owner.id));
+      adoptCredentials(wraps, owner, wraps.list(owner.id), () => changeTimes);
     },
   };
-  for (const step of steps) take[step]();
+  for (const step of steps) {
+    nowMs += HOUR_MS;
+    take[step]();
+  }
   expect(isReplacedCredential(wraps, owner, idOf('passphrase'))).toBe(isRefused);
   wraps.close();
 });
