@@ -12,17 +12,21 @@ const BY_LOINC_NAME = /^(little )?(D|C|E|K|M|N|S|Fy|Jk|Le|Lu|Kp|Js)( sup\(\w\))?
 const DIRECT_OR_HEPARIN =
   /^direct (anti-?globulin|coombs)|^(anti\W?)?(heparin|pf-?4)\W+((heparin|pf-?4|induced|platelet|igg)\W+)*(antibod|ab\b)/i;
 
+/** "DAT" alone may be a test for drugs and alcohol, so it needs its reagent or a grade of agglutination. */
+const DAT = /^(DAT|DCT)\W+(pos\w*\W+)?(anti\W?)?(poly|igg|c3|complement|coombs|[1-4]\+)/i;
+
 export const namesRedCellAntibody = (name: string): boolean =>
-  [NAMED, BY_GROUP, BY_LOINC_NAME, DIRECT_OR_HEPARIN].some((pattern) => pattern.test(name));
+  [NAMED, BY_GROUP, BY_LOINC_NAME, DIRECT_OR_HEPARIN, DAT].some((pattern) => pattern.test(name));
 
 /** Whether an observation concerns antibodies against red cells, or against heparin. */
 export function isRedCellAntibody({ code, valueCodeableConcept, valueString }: JsonObject): boolean {
   const answer = textOf(valueString)?.trim() ?? '';
   // Only a bare answer counts, as prose must not join a share of results. "Anti-D" is also a medicine.
   if (BY_GROUP.exec(answer)?.[0] === answer && !/^anti.d$/i.test(answer)) return true;
-  const names = [code, valueCodeableConcept].map((concept) => conceptName(concept, 'en'));
+  const [name = '', coded = ''] = [code, valueCodeableConcept].map((concept) => textOf(conceptName(concept, 'en')));
   return (
     conceptCodes(code).some((one) => RED_CELL_ANTIBODIES.includes(one)) ||
-    names.some((name) => typeof name === 'string' && namesRedCellAntibody(name))
+    [name, coded].some(namesRedCellAntibody) ||
+    DAT.test(`${name} ${coded || answer}`)
   );
 }

@@ -56,6 +56,11 @@ it.each([
 it.each([
   ['Group', 'O Rh negative', true],
   ['Blood grp', 'A POS', true],
+  ['BG', 'AB Rh(D) positive', true],
+  ['BG', '5.4 mmol/L', false],
+  ['DAT (IgG)', 'Positive', true],
+  ['DAT', 'Positive (2+)', true],
+  ['DAT', 'Positive for cannabis', false],
   ['Rh(D) antigen', 'Negative', true],
   ['Direct antiglobulin test', 'Positive', true],
   ['Direct Coombs test', 'Negative', false],
