@@ -17,6 +17,7 @@ import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.t
 import { departure, transaction, type WorkerContext } from '../rpc/context.ts';
 import { areTeamsAvailable, byName, lookUpTeams } from '../team/teams.ts';
 import { grantRows } from './sharing.ts';
+import { readDependencies } from './dependencies.ts';
 import { decidesErasureAlone } from './own-erasure.ts';
 
 export async function getAccessList(context: WorkerContext, whose?: WriteTarget) {
@@ -36,7 +37,7 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
   const isReferred =
     teams.some(({ ground, untilMs }) => ground !== 'emergency' && untilMs !== null) &&
     teams.some(({ untilMs }) => untilMs === null);
-  const [who, teamOf, shares, hasTeams, head, erasures, decidesAlone, referred] = await Promise.all([
+  const [who, teamOf, shares, hasTeams, head, erasures, decidesAlone, referred, dependencies] = await Promise.all([
     lookUpPeople(client, ids, options),
     lookUpTeams(client, [...teamIds, ...barredTeams], options),
     grantRows(chart, list.shares),
@@ -45,6 +46,7 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
     client.erasure.requests(patient, options),
     decidesErasureAlone(chart),
     isReferred ? client.referrals.list({ patient }, options).catch(tolerateFailure(options)) : undefined,
+    readDependencies(chart, list),
   ]);
   const named = ({ person, reads, obstacle }: PersonAccess) => {
     const { id, name, home } = who(person);
@@ -75,7 +77,7 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
     }),
     /** Whether the network has teams and cards. */
     hasTeams,
-    teams: teams.map(({ team, scope, ground, sinceMs, untilMs, members, whoCanEnd, canBar, ...source }) => ({
+    teams: teams.map(({ team, scope, ground, sinceMs, untilMs, members, whoCanEnd, canBar }, i) => ({
       ...teamOf(team),
       scope,
       ground,
@@ -85,14 +87,13 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
       members: members.map((one) => ({ ...named(one), job: one.job })).toSorted(byName),
       whoCanEnd,
       canBar,
-      /** The teams whose referrals, or the doctor whose emergency, let this team in. */
-      dependsOn: (ground === 'emergency' ? [source.openedBy] : source.referrers).map((id) => toHex(id)),
+      dependsOn: dependencies.teams[i] ?? [],
     })),
     dormantTeam: dormantTeam && { ...teamOf(dormantTeam.team), canBar: dormantTeam.canBar },
     barredTeams: barredTeams.map(teamOf),
     shares: list.shares.flatMap(({ obstacle, whoCanEnd }, i) => {
       const row = shares[i];
-      return row ? { ...row, obstacle, whoCanEnd } : [];
+      return row ? { ...row, obstacle, whoCanEnd, dependsOn: dependencies.shares[i] ?? [] } : [];
     }),
     emergencies: emergencies.map((one) => ({
       ...named(one),

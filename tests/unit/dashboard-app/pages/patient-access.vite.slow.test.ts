@@ -101,6 +101,15 @@ it.each([
 });
 
 it.each([
+  [['w'], false],
+  [[], true],
+])('says whether a member keeps a share that depends on %j after a bar', async (dependsOn, isKept) => {
+  const shares = [{ id: 's', delegate: bob.id, delegateName: bob.name, obstacle: null, dependsOn }];
+  const rows = { doctors: [alice], teams: [ward], shares };
+  expect((await warning(Teams, rows, t('team.bar'))) !== undefined).toBe(isKept);
+});
+
+it.each([
   [['b'], false],
   [[], true],
 ])('says whether an emergency doctor keeps a team that depends on %j', async (dependsOn, isKept) => {

@@ -110,3 +110,23 @@ describe('ending access', () => {
     await expect(page.end('doctor', doctors[0]!.id)).rejects.toMatchObject({ reason: 'last-key-holder' });
   });
 });
+
+it('says which teams and shares would end with a barred team', async () => {
+  using world = await World.open();
+  await world.refer('pat', 'ward');
+  await world.refer('chief', 'casualty', 'summary');
+  await world.share('chief', 'bob');
+  const page = await pageOf(world, 'pat');
+  const dependencies = async () => {
+    const { teams, shares } = await page.list();
+    return [...teams, ...shares].map(({ dependsOn }) => dependsOn);
+  };
+  const ward = toHex(await world.team('ward'));
+  expect(await dependencies()).toEqual([[], [ward], [ward]]);
+  const pat = await world.as('pat');
+  const consent = { patient: world.patient, scope: 'summary', untilMs: world.now + DAY_MS } as const;
+  await pat.carePeriods.open({ ...consent, team: await world.team('casualty') });
+  expect(await dependencies()).toEqual([[], [], [ward]]);
+  await pat.carePeriods.bar(world.patient, await world.team('ward'));
+  expect(await dependencies()).toEqual([[]]);
+});
