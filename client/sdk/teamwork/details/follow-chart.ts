@@ -140,9 +140,13 @@ async function openVersion(records: ChartRecords, id: Uint8Array, options: CallO
   return record && resource && { hit: record.hit, resource };
 }
 
-async function nameOf({ client }: DetailsContext, id: Uint8Array, options: CallOptions): Promise<string> {
+async function profileOf({ client }: DetailsContext, id: Uint8Array, options: CallOptions) {
   const person = await client.people.find(id, options);
-  const profile = person && (await readableProfile(client, person, options));
+  return person && (await readableProfile(client, person, options));
+}
+
+async function nameOf(context: DetailsContext, id: Uint8Array, options: CallOptions): Promise<string> {
+  const profile = await profileOf(context, id, options);
   return profile ? `${profile.given} ${profile.family}` : toHex(id).slice(0, 8);
 }
 
@@ -212,9 +216,12 @@ async function taggingOf(
   const isStated = isSameIdentity(stated, details);
   if (search?.state === 'done' && (isStated || (!isChanged && !stated))) return { search, add: [] };
   const isVouched = isChanged || (isStated && search?.state === 'due');
-  return isVouched && (await isStaff(context, options))
-    ? await tryTagName(context.connection, patient, details, list, options)
-    : untagged('unconfirmed');
+  if (isVouched && (await isStaff(context, options)))
+    return await tryTagName(context.connection, patient, details, list, options);
+  // An administrator has approved the name in her profile, which her client copies into the chart.
+  const profile = await profileOf(context, patient, options);
+  const tags = profile && isSameIdentity(profile, details) ? list.identifiers.map((tag) => toHex(tag)) : [];
+  return tags.length > 0 ? { search: { state: 'done', tags }, add: [] } : untagged('unconfirmed');
 }
 
 const isStaff = ({ connection: { state, keys } }: DetailsContext, options: CallOptions): Promise<boolean> =>

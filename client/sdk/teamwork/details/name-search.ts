@@ -1,6 +1,6 @@
 /** The identity tags by which other institutions find a patient under a changed surname. */
 import { toHex } from '#crypto';
-import { ALIAS_HOLDERS_MAX, ALIASES_MAX, readIdentifiers, readPerson, STATE } from '#consensus/ledger';
+import { ALIAS_HOLDERS_MAX, ALIASES_MAX, DETAIL_NOTES_MAX, readIdentifiers, readPerson, STATE } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
@@ -67,5 +67,12 @@ export async function tryTagName(
 }
 
 /** Her further tags, other than those of her present name. None while that name has no tags, since nothing would find her. */
-export const formerTags = ({ named, tags }: NoteList): Uint8Array[] =>
-  named?.search?.state === 'done' ? tags.filter((tag) => !named.search?.tags.includes(toHex(tag))) : [];
+export function formerTags({ named, notes, isWhole, tags, identifiers }: NoteList): Uint8Array[] {
+  if (named === undefined) {
+    // If no note has ever changed her name, her profile has the present one.
+    const hasAllNotes = isWhole && notes.length < DETAIL_NOTES_MAX;
+    return hasAllNotes && identifiers.length > 0 ? without(tags, identifiers) : [];
+  }
+  const { search } = named;
+  return search?.state === 'done' ? tags.filter((tag) => !search.tags.includes(toHex(tag))) : [];
+}

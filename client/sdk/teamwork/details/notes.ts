@@ -17,6 +17,7 @@ import {
 import {
   readCare,
   readCustodians,
+  readIdentifiers,
   readPerson,
   readTeam,
   readTeamKey,
@@ -90,6 +91,8 @@ export interface NoteList {
   readonly named: Note | undefined;
   /** All her further identity tags. */
   readonly tags: readonly Uint8Array[];
+  /** The tags of the name in her profile. */
+  readonly identifiers: readonly Uint8Array[];
   /** False if a note could not be fetched. */
   readonly isWhole: boolean;
 }
@@ -101,17 +104,18 @@ export async function readNotes(
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<NoteList> {
-  const { listed, tags } = await followState(
+  const { listed, tags, identifiers } = await followState(
     connection.state,
     (get, { height }) => {
       const entry =
         rulesAt(get, height + 1) >= RULES.deskDetails ? STATE.details.read(get, patient) : undefined;
       const all = (entry?.notes ?? []).map((one) => ({ ...one, role: readPerson(get, one.by)?.role }));
-      return { listed: all, tags: entry?.tags ?? [] };
+      return { listed: all, tags: entry?.tags ?? [], identifiers: readIdentifiers(get, patient) };
     },
     options,
   );
   const fetched = await Promise.all(listed.map(({ note }) => fetchHeading(connection, note, options)));
+  const held = new Set([...tags, ...identifiers].map((tag) => toHex(tag)));
   const notes = listed.flatMap(({ note, by, height, role }, i): Note | [] => {
     const heading = fetched[i];
     if (typeof heading !== 'object') return [];
@@ -120,7 +124,7 @@ export async function readNotes(
     const isByStaff = role !== 'patient' && role !== undefined;
     if (found.kind === 'request' && !isByStaff) return [];
     // The correction of a given name or date of birth drops her tags.
-    const isDropped = found.search?.tags.some((tag) => !tags.some((one) => toHex(one) === tag));
+    const isDropped = found.search?.tags.some((tag) => !held.has(tag));
     const isDoubtful = isDropped === true || (found.search?.state === 'due' && !isByStaff);
     return isDoubtful ? { ...found, search: { state: 'unconfirmed', tags: [] } } : found;
   });
@@ -130,6 +134,7 @@ export async function readNotes(
     waiting: notes.slice(settled + 1).filter(({ kind }) => kind === 'request'),
     named: notes.findLast(({ search }) => search !== null),
     tags,
+    identifiers,
     isWhole: !fetched.includes('unavailable'),
   };
 }

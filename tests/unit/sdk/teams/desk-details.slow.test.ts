@@ -251,6 +251,15 @@ it('keeps the former surname after a correction of the profile, but no corrected
     { use: 'official', family: 'Lund', given: ['Maria'] },
     { use: 'old', family: 'Strand', given: ['Maria'] },
   ]);
+  expect((await s.north.admin.details.status(patient)).search).toBe('done');
+});
+
+it('forgets a surname that only a correction of the profile has replaced', async () => {
+  const wrong = await s.enrol('Liv', { profile: { family: 'Aune' } });
+  await s.north.admin.people.correct(wrong.patient, { ...wrong.profile, family: 'Tune' });
+  expect(await found(wrong, ['Aune', 'Tune'])).toEqual(['Aune', 'Tune']);
+  await s.north.admin.details.forgetFormerNames(wrong.patient);
+  expect(await found(wrong, ['Aune', 'Tune'])).toEqual(['Tune']);
 });
 
 it('writes nothing that release 0.10.0 cannot read before rules version 8', async () => {
