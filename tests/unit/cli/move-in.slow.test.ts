@@ -148,6 +148,15 @@ it('waits for the next hour when the checks are used up, and stores known patien
   expect(check.mock.calls.map(([, , options]) => options.bulk)).toEqual([true, true]);
 });
 
+it('matches a chart under a former surname, and keeps the present one', async () => {
+  const { patient } = await enrol(25, 'P-25');
+  await s.north.doctor.details.change(patient, { family: 'Ekman' });
+  write('former/25.json', chartAt(25));
+  expect(await moveIn('former')).toMatchObject({ exit: 0, outcomes: { '25.json': 'matched' } });
+  expect(await s.read(s.north.partner, patient)).toEqual(['Penicillin']);
+  expect(await listed('P-25')).toMatchObject([{ family: 'Ekman' }]);
+});
+
 it('finishes an enrolment that was cut off, and keeps no card', async () => {
   write('cut/30.json', chartAt(30));
   vi.spyOn(s.north.doctor.cards, 'block').mockRejectedValueOnce(new Error('killed'));

@@ -66,9 +66,10 @@ function ownIdentifiers(patients: readonly JsonObject[], system: string | undefi
     : all.filter((one) => medicalRecordNumber({ identifier: [one] }));
 }
 
-const asPatient = ({ family, given, birthDate }: PatientDetails): JsonObject => ({
+/** The old system may still have a surname that the desk has since changed. */
+const asPatient = ({ family, former, given, birthDate }: PatientDetails): JsonObject => ({
   resourceType: 'Patient',
-  name: [{ family, given: given.split(' ') }],
+  name: [family, ...(former?.split(', ') ?? [])].map((one) => ({ family: one, given: given.split(' ') })),
   ...(birthDate !== '' && { birthDate }),
 });
 
