@@ -258,7 +258,7 @@ it.each([
 it.each([
   ['LUND', '0100', ['Holm', 'Lund'], ['01 01', '0100']],
   ['Holm', '0101', ['Holm', 'Lund'], ['01 01']],
-  ['Dahl', '""', ['Dahl', 'Lund'], ['01 01']],
+  ['Dahl', '""', ['Dahl', 'Holm', 'Lund'], ['01 01']],
 ])(
   'a feed that sends %s and %s keeps the typed number and the retired name',
   (family, phone, names, phones) => {

@@ -106,9 +106,9 @@ it('takes a desk’s change to the list, the search, the chart, the summary and 
     );
   await result('Holm', 1);
   await result('Lind', 2);
-  await expect(result('Nord', 3)).rejects.toThrow(/./);
   await hospital.send('ADT^A08', '2027-01-04T08:00:00', 'PID|1||71^^^EAST^MR||Holm^Maria||19610412');
   expect(surnames(await shown(patient))).toEqual(['Lind', 'Holm']);
+  await expect(result('Nord', 5)).rejects.toThrow('details-differ');
 });
 
 it('survives a discharge and a correction, and yields to a doctor’s later word', async () => {

@@ -106,7 +106,8 @@ it('a corrected name keeps its suffix, and loses the old narrative', async () =>
   await gp.createResource({ ...resources[0], name: [name], text }, { patient, amends: hits[0] });
   await deskCalls['desk.setChartName'](fakeWorkerContext(gp), { ...ERNA, patient: toHex(patient) });
   const [corrected] = (await find()).resources;
-  expect([corrected.name, corrected.text]).toEqual([[{ ...name, family: 'Berg' }], undefined]);
+  const former = { ...name, use: 'old' };
+  expect([corrected.name, corrected.text]).toEqual([[{ ...name, family: 'Berg' }, former], undefined]);
 });
 
 it('the banner shows a corrected name, not one that the list read before she was in a roster', async () => {

@@ -132,14 +132,14 @@ describe('a change of carer', () => {
     },
   );
 
-  it('passes them to the next ward, and warns only the last one before its care expires', async () => {
+  it('passes them to the next ward, and warns each one before its care expires', async () => {
     using world = await World.open();
     await enrolForStay(world);
     const urgent = ['urgent-value', await add(world, 'nurse', potassium(7.5))];
     world.wait(86);
     await expectListed(world, 'nurse', urgent, ['care-ending']);
     await world.admit('erik', 'casualty');
-    await expectListed(world, 'nurse', urgent);
+    await expectListed(world, 'nurse', urgent, ['care-ending']);
     world.wait(10);
     await expectListed(world, 'bob', urgent);
     world.wait(76);
