@@ -32,7 +32,10 @@ const CENSUS_MS = HOUR_MS;
 const OWNERS_AT_ONCE = 200;
 
 interface GuestCredentialsInit {
-  readonly services: Pick<NodeServices, 'account' | 'credentialChanges' | 'keyChangeTimes' | 'lag' | 'nodeId' | 'status'>;
+  readonly services: Pick<
+    NodeServices,
+    'account' | 'credentialChanges' | 'keyChangeTimes' | 'lag' | 'nodeId' | 'status'
+  >;
   readonly wraps: WrapStore;
   readonly sessions: Pick<Sessions, 'endOthers'>;
   readonly clock: Clock;

@@ -23,7 +23,9 @@ export function isRedCellAntibody({ code, valueCodeableConcept, valueString }: J
   const answer = textOf(valueString)?.trim() ?? '';
   // Only a bare answer counts, as prose must not join a share of results. "Anti-D" is also a medicine.
   if (BY_GROUP.exec(answer)?.[0] === answer && !/^anti.d$/i.test(answer)) return true;
-  const [name = '', coded = ''] = [code, valueCodeableConcept].map((concept) => textOf(conceptName(concept, 'en')));
+  const [name = '', coded = ''] = [code, valueCodeableConcept].map((concept) =>
+    textOf(conceptName(concept, 'en')),
+  );
   return (
     conceptCodes(code).some((one) => RED_CELL_ANTIBODIES.includes(one)) ||
     [name, coded].some(namesRedCellAntibody) ||

@@ -1,6 +1,13 @@
 /** The identity tags by which other institutions find a patient under a changed surname. */
 import { toHex } from '#crypto';
-import { ALIAS_HOLDERS_MAX, ALIASES_MAX, DETAIL_NOTES_MAX, readIdentifiers, readPerson, STATE } from '#consensus/ledger';
+import {
+  ALIAS_HOLDERS_MAX,
+  ALIASES_MAX,
+  DETAIL_NOTES_MAX,
+  readIdentifiers,
+  readPerson,
+  STATE,
+} from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';

@@ -37,17 +37,18 @@ export async function getAccessList(context: WorkerContext, whose?: WriteTarget)
   const isReferred =
     teams.some(({ ground, untilMs }) => ground !== 'emergency' && untilMs !== null) &&
     teams.some(({ untilMs }) => untilMs === null);
-  const [who, teamOf, shares, hasTeams, head, erasures, decidesAlone, referred, dependencies] = await Promise.all([
-    lookUpPeople(client, ids, options),
-    lookUpTeams(client, [...teamIds, ...barredTeams], options),
-    grantRows(chart, list.shares),
-    areTeamsAvailable(client, options),
-    client.head(options),
-    client.erasure.requests(patient, options),
-    decidesErasureAlone(chart),
-    isReferred ? client.referrals.list({ patient }, options).catch(tolerateFailure(options)) : undefined,
-    readDependencies(chart, list),
-  ]);
+  const [who, teamOf, shares, hasTeams, head, erasures, decidesAlone, referred, dependencies] =
+    await Promise.all([
+      lookUpPeople(client, ids, options),
+      lookUpTeams(client, [...teamIds, ...barredTeams], options),
+      grantRows(chart, list.shares),
+      areTeamsAvailable(client, options),
+      client.head(options),
+      client.erasure.requests(patient, options),
+      decidesErasureAlone(chart),
+      isReferred ? client.referrals.list({ patient }, options).catch(tolerateFailure(options)) : undefined,
+      readDependencies(chart, list),
+    ]);
   const named = ({ person, reads, obstacle }: PersonAccess) => {
     const { id, name, home } = who(person);
     return { id, name, home, reads, obstacle };

@@ -76,7 +76,9 @@ export function Teams(section: SectionProps) {
 }
 
 function Bar({ ward, list, onDone, team }: SectionProps & { team: { id: string; name: string } }) {
-  const ended = [...list.teams, ...list.shares].filter(({ id, dependsOn }) => id === team.id || dependsOn.includes(team.id));
+  const ended = [...list.teams, ...list.shares].filter(
+    ({ id, dependsOn }) => id === team.id || dependsOn.includes(team.id),
+  );
   return (
     <ConfirmButton
       action="bar"
