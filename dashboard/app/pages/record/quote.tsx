@@ -8,7 +8,7 @@ import { writesAsClinician } from '../entry/writer.ts';
 import { formPath } from './chart-location.ts';
 import type { ActionScope } from './entry-actions.tsx';
 import { blocksOf, continuesTable, LetterTable } from './letter.tsx';
-import { QuotedRow, StopMark } from './quoted-row.tsx';
+import { marksOf, QuotedRow, RowMarks } from './quoted-row.tsx';
 
 /** The most columns that fit in a third of the screen. */
 const COLUMNS_MAX = 3;
@@ -68,12 +68,12 @@ export function Quote({ quote: { source, rows, isRepeat }, href, scope, hasRoom 
         key={i}
         rows={block}
         {...(block.some(add) && { action: add })}
-        {...(block.some(({ stop }) => stop) && { mark: (one: QuotedRowView) => <StopMark {...one} /> })}
+        {...(block.flatMap(marksOf).length > 0 && { mark: (one: QuotedRowView) => <RowMarks row={one} /> })}
       />
     ) : (
       block.map((one, at) => (
         <div key={`${i} ${at}`} class="quote-row">
-          <QuotedRow row={one} /> {add(one)} <StopMark {...one} />
+          <QuotedRow row={one} /> {add(one)} <RowMarks row={one} />
         </div>
       ))
     );

@@ -14,6 +14,16 @@ export const QuotedRow = ({ row: { name, details, cells } }: { row: QuotedRowVie
   </Literal>
 );
 
-/** Says that the record has stopped a quoted medicine. */
-export const StopMark = ({ stop }: Pick<QuotedRowView, 'stop'>) =>
-  stop ? <b class="quote-stop sentence">{formatPhrase(stop.text)}</b> : null;
+export const marksOf = ({ stop, allergy }: QuotedRowView) =>
+  [stop?.text, allergy].filter((mark) => mark !== undefined);
+
+/** Says that the record has stopped a quoted medicine, or has an allergy of its name. */
+export const RowMarks = ({ row }: { row: QuotedRowView }) => (
+  <>
+    {marksOf(row).map((mark, i) => (
+      <b key={i} class="quote-mark sentence">
+        {formatPhrase(mark)}
+      </b>
+    ))}
+  </>
+);

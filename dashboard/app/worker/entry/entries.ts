@@ -48,6 +48,7 @@ import {
   type ChartRef,
   type RecordLocator,
 } from '../record/resolve-access.ts';
+import { quoteViews } from '../record/quote-view.ts';
 import { upkeepEnded } from '../rpc/screen-views.ts';
 
 /** `record` is the entry to correct; empty for a new one. */
@@ -87,6 +88,8 @@ export interface AllergenList {
   allergies: { text: Phrase; names: string[] }[];
   /** The medicines that have not ended, with the hex ids of their entries. */
   medicines: { name: Phrase; dose: Phrase; records: string[] }[];
+  /** The names of the medicines that documents give as current. */
+  quoted: string[];
   /** False if some allergies could not be found or read. */
   isComplete: boolean;
   /** Set if the only doubt is an unread picture outside the share. */
@@ -97,9 +100,10 @@ export async function listAllergens(context: WorkerContext, input: ChartRef): Pr
   const chart = await requireFormAccess(context, input);
   const { records, complete, missing } = await keyInformationRecords(chart);
   const share = await chartOf(chart).records.share?.lists(missing, chart.options);
-  const groups = buildKeyInformation(
-    buildDisplayContext(records, await patientIdentity(chart, records), { calendar: 'reader' }),
-  );
+  const displayContext = buildDisplayContext(records, await patientIdentity(chart, records), {
+    calendar: 'reader',
+  });
+  const groups = buildKeyInformation(displayContext);
   // Include allergies that are still queued in the outbox.
   const queued = await pendingResources(chart).catch(() => undefined);
   const pending = buildKeyInformation(
@@ -124,6 +128,10 @@ export async function listAllergens(context: WorkerContext, input: ChartRef): Pr
         dose: display.value,
         records: entries.flatMap(({ resource }) => ids.get(resource) ?? []),
       })),
+    quoted: groups
+      .filter(({ section }) => section === 'drugs-quoted')
+      .flatMap((group) => quoteViews(group, displayContext, ids))
+      .flatMap((view) => view?.rows.flatMap(({ taken }) => taken ?? []) ?? []),
     allergies: found.flatMap((group) => [
       ...group.items.map(({ text, entries }) => ({
         text,

@@ -9,18 +9,24 @@ import {
   type Phrase,
 } from '#client/clinical';
 
+export function allergyMark(
+  medicine: string,
+  allergies: KeyInformationGroup | undefined,
+): Phrase | undefined {
+  const matches = (allergies?.items ?? []).flatMap(
+    ({ entries }) =>
+      entries
+        .flatMap(({ resource }) => allergenNames(resource))
+        .find((one) => namesAllergen(medicine, one)) ?? [],
+  );
+  return matches.length === 0 ? undefined : { word: 'matches-allergy', facts: { name: matches.join(', ') } };
+}
+
 export function withAllergyMark(
   line: MedicineLine,
   name: Phrase,
   allergies: KeyInformationGroup | undefined,
 ): MedicineLine {
-  const matches = (allergies?.items ?? []).flatMap(
-    ({ entries }) =>
-      entries
-        .flatMap(({ resource }) => allergenNames(resource))
-        .find((one) => namesAllergen(ownTextOf(name), one)) ?? [],
-  );
-  if (matches.length === 0) return line;
-  const mark: Phrase = { word: 'matches-allergy', facts: { name: matches.join(', ') } };
-  return { ...line, warning: joinPhrases([mark, line.warning], '; ') };
+  const mark = allergyMark(ownTextOf(name), allergies);
+  return mark ? { ...line, warning: joinPhrases([mark, line.warning], '; ') } : line;
 }

@@ -353,7 +353,7 @@ export function buildKeyInformationView(
       ...(allergyLinks && { toOpen: allergyLinks }),
     },
     sections: keyInformation.map((group) => {
-      const tables = quoteViews(group, displayContext, ids);
+      const tables = quoteViews(group, displayContext, ids, allergies);
       // A row shows its own stop, so the warnings are needed only for a quote without rows.
       const lines = sectionLines(tables.every(Boolean) ? { ...group, stopLines: [] } : group).map(
         ({ resource, ...line }) => {

@@ -20,6 +20,7 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
+import { allergyMark } from './allergy-marks.ts';
 
 export interface QuotedRowView extends NarrativeRow {
   /** '' if the row's columns are unknown, so that only its cells can be shown. */
@@ -31,6 +32,10 @@ export interface QuotedRowView extends NarrativeRow {
   isListed?: true;
   /** Set if the record has stopped this medicine, or one of a similar name. */
   stop?: { text: Phrase; isCertain: boolean };
+  /** The name of a medicine that the row gives as current, unless the record has stopped it. */
+  taken?: string;
+  /** Set if that medicine has the name of a recorded allergy. */
+  allergy?: Phrase;
 }
 
 export interface QuoteView {
@@ -57,6 +62,7 @@ export function quoteViews(
   { section, quotes, items }: KeyInformationGroup,
   context: RecordContext,
   ids: ReadonlyMap<Resource | undefined, string>,
+  allergies?: KeyInformationGroup,
 ): (QuoteView | undefined)[] {
   const kind = ENTRY_KINDS[section];
   const today = localDateTime(new Date(context.nowMs).toISOString()).slice(0, 10);
@@ -79,7 +85,14 @@ export function quoteViews(
         !list.mayBeOtherPatient &&
         cdasOf(resource, context).every(({ people }) => people.length <= 1) &&
         parts.every((one) => withholdingOf(one) === undefined);
-      const entries = kind && mayAdd ? quotedEntries(list, kind, today) : [];
+      const stated = kind ? quotedEntries(list, kind, today) : [];
+      const entries = mayAdd ? stated : [];
+      const asTaken = (i: number): Pick<QuotedRowView, 'taken' | 'allergy'> => {
+        const entry = stated[i];
+        if (entry?.kind !== 'drug' || entry.isOver || quote.stops?.[i]?.isCertain) return {};
+        const allergy = allergyMark(entry.name, allergies);
+        return { taken: entry.name, ...(allergy && { allergy }) };
+      };
       const texts = rowsStandAlone(list, kind === 'drug' ? 'drugs' : section)
         ? list.rows.map(({ text }) => text)
         : [];
@@ -99,6 +112,7 @@ export function quoteViews(
             .filter(({ value }) => !quote.stops?.[i]?.isCertain || !/^active$/i.test(value))
             .map(fieldText),
           ...(quote.stops?.[i] && { stop: quote.stops[i] }),
+          ...asTaken(i),
           ...(entries[i] && { proposal: { id: `${quoteId}-${i}`, entry: entries[i] } }),
           ...(entries[i]?.isOver === false &&
             listed.has(entries[i].name.toLowerCase()) && { isListed: true as const }),

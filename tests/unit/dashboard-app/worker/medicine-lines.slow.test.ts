@@ -15,6 +15,7 @@ import { downloadAll } from '../../../../dashboard/app/worker/patient/download.t
 import { buildKeyInformationView } from '../../../../dashboard/app/worker/record/key-information.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 import { drug } from '../../sdk/treating/scene.ts';
+import { letter } from '../../sdk/withholding/letters.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
 const NOW = '2026-06-10T09:00:00Z';
@@ -62,6 +63,33 @@ it.each([
 ])('%s with an allergy to %s %j is marked: %s', (medicine, allergen, more, isMarked) => {
   const [[, , , warning]] = linesOf([entered(medicine), entered(allergen, { kind: 'allergy', ...more })]);
   expect(warning).toBe(isMarked ? `matches a recorded allergy: ${allergen}` : '');
+});
+
+it.each([
+  ['Active', true],
+  ['Stopped', false],
+])('a medicine that a letter lists as %s is marked by its allergy: %s', async (status, isMarked) => {
+  const rows = [
+    ['Medication', 'Status'],
+    ['Amoxicillin 500 mg', status],
+    ['Ramipril 5 mg', 'Active'],
+  ].map((cells) => `<tr><td>${cells.join('</td><td>')}</td></tr>`);
+  const data = btoa(await letter(2026, { Medicines: `<table>${rows.join('')}</table>` }).text());
+  const content = [{ attachment: { contentType: 'application/xml', data } }];
+  const resources = [
+    { resourceType: 'DocumentReference', status: 'current', date: '2026-03-10T10:00:00Z', content },
+    entered('Amoxicillin', { kind: 'allergy' }),
+  ];
+  const { sections } = buildKeyInformationView(
+    createRecordContext(resources, { nowMs: Date.parse(NOW) }),
+    [],
+    null,
+  );
+  const quoted = sections.flatMap(({ lines }) => lines.flatMap(({ table }) => table?.rows ?? []));
+  expect(quoted.map(({ name, allergy }) => [name, allergy !== undefined])).toEqual([
+    ['Amoxicillin 500 mg', isMarked],
+    ['Ramipril 5 mg', false],
+  ]);
 });
 
 it('shows the name and the current dose, and leaves the former dose to the entry’s page', () => {

@@ -36,6 +36,7 @@ it('a colleague treats a card patient with the usual forms, in one chart of his 
     treatment: { withheld: [] },
   });
   expect(await bob('entry.listAllergens')).toEqual({
+    quoted: [],
     allergies: [],
     medicines: expect.arrayContaining([
       expect.objectContaining({ name: 'Apixaban', records: [toHex(scene.apixaban.recordId)] }),
