@@ -54,18 +54,18 @@ const SHARED = new Set(
   suspension syrup tartrate topical vitamin`.split(/\s+/),
 );
 
-function distinctiveWords(name: string): string[] {
-  const words = comparedWords(name);
-  const distinctive = words.filter((word) => !SHARED.has(word));
-  return distinctive.length > 0 ? distinctive : [words.join(' ')].filter(Boolean);
-}
+const isDistinctive = (word: string): boolean => !SHARED.has(word);
 
 /**
  * Like `matchesAllergen`, for a mark that stays in the list of medicines. A shared salt or form is not enough, so that an
- * allergy to morphine sulfate does not mark ferrous sulfate. @internal
+ * allergy to morphine sulfate does not mark ferrous sulfate. An allergen that has only such words needs them all. @internal
  */
-export const namesAllergen = (medicine: string, allergen: string): boolean =>
-  overlap(distinctiveWords(medicine), distinctiveWords(allergen));
+export function namesAllergen(medicine: string, allergen: string): boolean {
+  const words = comparedWords(medicine);
+  const wanted = comparedWords(allergen).filter((word) => word !== 'intolerance');
+  if (wanted.some(isDistinctive)) return overlap(words.filter(isDistinctive), wanted.filter(isDistinctive));
+  return wanted.length > 0 && wanted.every((word) => words.includes(word));
+}
 
 /** Every name that an allergy entry gives its substance. */
 export function allergenNames(resource: Resource): string[] {
