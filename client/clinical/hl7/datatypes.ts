@@ -29,8 +29,9 @@ const CODE_SYSTEMS: Readonly<Record<string, string>> = {
   UCUM,
 };
 
-/** Some senders leave out the point before the fraction of a second. */
-const TIME = /^(\d{4})(\d\d)?(\d\d)?(\d\d)?(\d\d)?(?:(\d\d)(?:\.?(\d{1,6}))?)?([+-]\d\d[0-5]\d)?$/;
+/** Some senders leave out the point before the fraction of a second. Each part needs those before it. */
+const TIME =
+  /^(\d{4})(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:\.?(\d{1,6}))?)?)?)?)?)?([+-]\d\d[0-5]\d)?$/;
 
 /** Derives a deterministic id from the parts, so that applying a message twice is idempotent. */
 export const derivedId = (...parts: readonly unknown[]): string =>

@@ -434,3 +434,10 @@ it.each([
 ])('dates a result of %s', (sent, stored) => {
   expect(each(filed(oru(obr({ 7: sent }), obx({ 14: sent }))), 'effectiveDateTime')).toEqual([stored]);
 });
+
+it.each(['2026030111530+0100', '20260301115+0100', '2026031'])(
+  'takes no time from %s, which lacks a digit',
+  (sent) => {
+    expect(each(filed(oru(obr({ 7: sent }), obx({ 14: sent }))), 'effectiveDateTime')).toEqual([undefined]);
+  },
+);
