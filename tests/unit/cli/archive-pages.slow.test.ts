@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex, wrapRoot } from '#crypto';
 import { emptyProfile, resourceRecord, writeOwnerOnce } from '#client/sdk';
 import { collectInto } from '../../../cli/commands/archive/collect.ts';
@@ -14,6 +14,7 @@ import { until } from '../../until.ts';
 import { finding, openHospital } from '../sdk/support/archive.ts';
 import { serveNode } from '../servers/fhir/serve-node.ts';
 import { filesIn, textIn } from './archive-files.ts';
+import { runExportIn } from './run-export.ts';
 import { validationErrors } from './outside-reader.ts';
 import { eraseAccount, eraseEntry } from '../sdk/support/erasure.ts';
 
@@ -72,6 +73,28 @@ async function admitOve({ team } = ward) {
   await self.carePeriods.open({ patient, team });
   return { self, patient };
 }
+
+it.each(['America/Los_Angeles', 'Pacific/Kiritimati'])('keeps a day a day in %s', async (zone) => {
+  vi.stubEnv('TZ', zone);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { self, patient } = await admitOve();
+  await ward.lead.chart({ patient }).import(new File(['Date,Weight (kg)\n2025-01-04,73.3\n'], 'diary.csv'));
+  await ward.collect();
+  const outputs = { page: ward.page(patient), archive: JSON.stringify(ward.bundle(patient)) };
+  for (const format of ['bundle', 'ndjson', 'ips'] as const) {
+    const pieces = [];
+    const write = (bytes) => void pieces.push(bytes.slice());
+    await runExportIn(scratch, { client: self, patient, format, write, timeMs: Date.now(), options: {} });
+    outputs[format] = Buffer.concat(pieces).toString();
+  }
+  for (const [name, text] of Object.entries(outputs)) {
+    const dates = text.match(/2025-01-\d\d(T\d\d)?|\d\d-Jan-2025( \d\d:)?/g) ?? ['none'];
+    expect(
+      dates.filter((date) => !['2025-01-04', '04-Jan-2025'].includes(date)),
+      name,
+    ).toEqual([]);
+  }
+});
 
 describe('the name on a page', () => {
   const importAnyway = async (chart, content) =>

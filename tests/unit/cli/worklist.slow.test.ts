@@ -3,7 +3,7 @@ import { Options } from '#cli';
 import { toHex } from '#crypto';
 import { printWorklist } from '../../../cli/commands/worklist.ts';
 import { DAY_MS, World } from '../../sim/lifetimes/world.ts';
-import { add, blankDevice, potassium, pulse } from '../sdk/worklist/support.ts';
+import { add, ago, blankDevice, potassium, pulse } from '../sdk/worklist/support.ts';
 
 async function worklist(world: World, who: string, values = {}) {
   let out = '';
@@ -63,11 +63,16 @@ it('prints a nested id as hex', async () => {
   expect(await printed({ renewal: { team: Uint8Array.of(171) } }, { json: true })).toContain('"team":"ab"');
 });
 
-it('invents no time for an appointment on a day', async () => {
-  const start = '2027-03-04';
-  expect(await printed({ kind: 'appointment', start, timeMs: Date.parse(start) })).toMatch(
-    /2027-03-04 +Berg/,
-  );
+it('invents no time for an appointment or an urgent value on a day', async () => {
+  using world = await World.open();
+  await world.enrol();
+  const day = ago(0).slice(0, 10);
+  await add(world, 'partner', potassium(7.5, { effectiveDateTime: day }));
+  const participant = [{ actor: { reference: `Patient/${toHex(world.patient)}` }, status: 'accepted' }];
+  await add(world, 'partner', { resourceType: 'Appointment', status: 'booked', start: day, participant });
+  const { out } = await worklist(world, 'gp');
+  for (const kind of ['urgent-value', 'appointment'])
+    expect(out).toMatch(new RegExp(`^${day} +EXAMPLE.*${kind}`, 'm'));
 });
 
 it('prints urgent items, marked results, other items and then letters, whatever their age', async () => {

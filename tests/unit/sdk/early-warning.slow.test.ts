@@ -68,6 +68,14 @@ async function practice() {
 const atLeast = (value: number) => ({ value, comparator: '>=' });
 
 describe('NEWS2', () => {
+  it('gives no time to a set that has only a day', async () => {
+    const { alice, nowMs, set, write, row } = await practice();
+    const date = new Date(nowMs).toISOString().slice(0, 10);
+    await write(set().map((one) => ({ ...one, effectiveDateTime: date })));
+    expect((await alice.worklist.list({ kinds: ['urgent-value'] })).items).toMatchObject([{ date }]);
+    expect(await row()).toMatchObject({ news2: { total: 9, when: date }, moments: [{ when: date }] });
+  });
+
   it('makes one urgent row of a set from the pages, which one acknowledgement closes', async () => {
     const { alice, id, page, taken, urgent } = await practice();
     const readings = Object.entries({
@@ -392,7 +400,7 @@ it('a patient’s row has the latest value of each sign, however much a wearable
   );
   await write(newestFirst, network.client(keys));
   expect((await row()).moments).toMatchObject([
-    { timeMs: nowMs, values: [{ code: HEART_RATE.code, flags: ['critical', 'high'] }] },
-    { timeMs: nowMs - DAY_MS, values: [{ code: WEIGHT.code }] },
+    { when: nowMs, values: [{ code: HEART_RATE.code, flags: ['critical', 'high'] }] },
+    { when: nowMs - DAY_MS, values: [{ code: WEIGHT.code }] },
   ]);
 });

@@ -1,3 +1,4 @@
+import { isCalendarDate } from '#base';
 import { DateField, fieldErrorIf, TextArea, TextField, type FieldError } from '../../design/index.ts';
 import { lastPerson } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -41,20 +42,21 @@ function Change(props: ChartFormProps) {
 
 const typedOf = (entry: Entry): Typed => ({
   ...entry,
-  start: entry.start === '' ? '' : localNow(Date.parse(entry.start)),
+  // The field needs a time, and a date without one is kept until somebody enters both.
+  start: entry.start === '' || isCalendarDate(entry.start) ? '' : localNow(Date.parse(entry.start)),
   minutes: String(entry.minutes),
 });
 
 const parseMinutes = (text: string): number => parseTypedNumber(text, ['min', 'minutes']).value ?? Number.NaN;
 
-function problemsOf({ what, start, minutes }: Typed, before: string): FieldError[] {
+function problemsOf({ what, start, minutes }: Typed, before: string | undefined): FieldError[] {
   const startMs = new Date(start).getTime();
   const length = parseMinutes(minutes);
   // A past appointment can still be corrected.
-  const isAhead = startMs > Date.now() || start === before;
+  const isValid = startMs > Date.now() || start === before;
   return [
     ...fieldErrorIf(what.trim() === '', 'what', t('entry.appointment.what.missing')),
-    ...fieldErrorIf(Number.isNaN(startMs) || !isAhead, 'start', t('entry.appointment.start.wrong')),
+    ...fieldErrorIf(!isValid, 'start', t('entry.appointment.start.wrong')),
     ...(Number.isInteger(length) && length > 0
       ? []
       : [{ field: 'minutes', text: t('entry.appointment.minutes.wrong') }]),
@@ -81,7 +83,7 @@ function Form({
     <DraftForm
       call="entry.saveAppointment"
       form={form}
-      check={() => problemsOf(typed, initial.start)}
+      check={() => problemsOf(typed, stored ? initial.start : undefined)}
       input={input}
       onSent={(written) => onSaved(<SavedNotice written={written} />)}
       action={t('entry.save')}

@@ -76,7 +76,7 @@ export function AddDocument({ chart }: { chart: ChartLocation }) {
         patient: chart.chartRef.patient,
         file,
         title: titles[i]?.trim() ?? '',
-        date: `${dateOrToday(date, Date.now())}T12:00:00Z`,
+        date: dateOrToday(date, Date.now()),
       });
     discard();
   };

@@ -86,6 +86,15 @@ it('a test that has plausible results has them in every unit that the form offer
   expect(partly.map(({ name }) => name)).toEqual([]);
 });
 
+it('the form gives no time to an appointment that has only a day', async () => {
+  const entry = { what: 'Scan', start: '2020-03-04', minutes: 30, who: '', place: '', note: '' };
+  worker.answer('entry.readAppointment', entry);
+  await show(AppointmentForm, { chart, record: 'ef' });
+  expect(document.querySelector('#start').value).toBe('');
+  await submit();
+  expect(worker.inputs('entry.saveAppointment')).toMatchObject([{ entry }]);
+});
+
 it('an appointment of several days can be edited', async () => {
   const entry = {
     what: 'Sleep study',
