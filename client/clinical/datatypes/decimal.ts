@@ -48,6 +48,8 @@ function grouped(text: string): string {
 
 /** Parses JSON, keeping decimals such as `2.0` as strings so that trailing zeros are not lost. */
 export function parseJsonKeepingDecimals(text: string): unknown {
+  // A reviver makes parsing several times slower.
+  if (!/\.\d*0(?:[\s,}\]]|$)/.test(text)) return JSON.parse(text);
   // Engines older than 2023 do not pass the third argument; numbers are then parsed normally.
   const reviver = (_key: string, value: unknown, context?: { source?: string }): unknown =>
     typeof value === 'number' && /\.\d*0$/.test(context?.source ?? '') ? context?.source : value;

@@ -5,7 +5,14 @@ import { isRecordOwner, newestResource, type ResourceView } from '../account/res
 import { canonicalJson } from '../format/exact-json.ts';
 import { hasSource, isWrittenHere } from '../write/meta-tags.ts';
 import { entryOf, localNamesOf, shortIdOf, shortIdOfHit, withKin, type Catalogue } from './catalogue.ts';
-import { buildViews, chainsOf, openEntries, servesAsListed, type CataloguedChart } from './part-builder.ts';
+import {
+  buildViews,
+  chainsOf,
+  openEntries,
+  placesOf,
+  servesAsListed,
+  type CataloguedChart,
+} from './part-builder.ts';
 import { TERMS } from './terms.ts';
 
 /** More new resources than this are usually an import, which needs the whole record anyway. */
@@ -26,7 +33,7 @@ export async function readAdditions(
   const { height } = catalogue;
   if (reading.height < height || !reading.viewOf([]).isComplete) return undefined;
   // A device's provisional records leave the log when they are replaced.
-  const listed = new Set(reading.hits.map(shortIdOfHit));
+  const listed = placesOf(reading);
   const remaining = catalogue.entries.filter(({ id }) => listed.has(id));
   if (catalogue.entries.some(({ id, series }) => series === undefined && !listed.has(id))) return undefined;
   if (reading.hits.every((hit) => hit.height <= height))

@@ -47,16 +47,33 @@ export function chainsOf(reading: ChartReading): Hit[][] {
   return known;
 }
 
+const places = new WeakMap<ChartReading, Map<number, number[]>>();
+
+/** For the short id of each hit, the positions in `chainsOf` that have it. There are several only if ids collide. */
+export function placesOf(reading: ChartReading): ReadonlyMap<number, readonly number[]> {
+  let known = places.get(reading);
+  if (known !== undefined) return known;
+  places.set(reading, (known = new Map()));
+  for (const [place, chain] of chainsOf(reading).entries())
+    for (const id of chain.map(shortIdOfHit)) known.set(id, [...(known.get(id) ?? []), place]);
+  return known;
+}
+
+function hitOf(reading: ChartReading, id: number): Hit | undefined {
+  const chain = chainsOf(reading)[placesOf(reading).get(id)?.at(-1) ?? -1];
+  return chain?.find((hit) => shortIdOfHit(hit) === id);
+}
+
 /** @returns undefined if one of them cannot be opened */
 export async function openEntries(
   { reading }: CataloguedChart,
   entries: Iterable<CatalogueEntry>,
   options: ViewOptions,
 ): Promise<StoredResource[] | undefined> {
-  const ids = new Set(Array.from(entries, ({ id }) => id));
-  if (ids.size === 0) return [];
-  const wanted = chainsOf(reading).filter((chain) => chain.some((hit) => ids.has(shortIdOfHit(hit))));
-  return await reading.open(wanted.flat(), options);
+  const wanted = new Set([...entries].flatMap(({ id }) => placesOf(reading).get(id) ?? []));
+  if (wanted.size === 0) return [];
+  const hits = [...wanted].toSorted((a, b) => a - b).flatMap((place) => chainsOf(reading)[place] ?? []);
+  return await reading.open(hits, options);
 }
 
 /**
@@ -80,12 +97,12 @@ export async function buildViews(
     ),
     ({ label }) => label,
   );
-  const hits = mayGuess && targets.size > 0 && new Map(reading.hits.map((hit) => [shortIdOfHit(hit), hit]));
   const guesses = new Map<number, StoredResource>();
   const real: CatalogueEntry[] = [];
   for (const [label, found] of targets)
     for (const { entry } of found.filter((one) => !present.has(one.entry.id))) {
-      const guess = hits && found.length === 1 && standIn(entry, links.get(label), hits.get(entry.id));
+      const guess =
+        mayGuess && found.length === 1 && standIn(entry, links.get(label), hitOf(reading, entry.id));
       if (guess) guesses.set(entry.id, guess);
       else real.push(entry);
     }
@@ -131,8 +148,6 @@ function standIn(
 
 /** Ties between two versions are decided by their order in the record. */
 function inOrderOf(reading: ChartReading, stored: readonly StoredResource[]): StoredResource[] {
-  const ranks = new Map(stored.map((kept) => [shortIdOf(kept), 0]));
-  for (const [rank, chain] of chainsOf(reading).entries())
-    for (const id of chain.map(shortIdOfHit)) if (ranks.has(id)) ranks.set(id, rank);
-  return stored.toSorted((a, b) => (ranks.get(shortIdOf(a)) ?? 0) - (ranks.get(shortIdOf(b)) ?? 0));
+  const placeOf = (kept: StoredResource): number => placesOf(reading).get(shortIdOf(kept))?.at(-1) ?? 0;
+  return stored.toSorted((a, b) => placeOf(a) - placeOf(b));
 }

@@ -12,9 +12,11 @@ import {
   type ErasureMemory,
 } from '../account/chart-cache.ts';
 import { buildResourceView, type ResourceView } from '../account/resource-view.ts';
+import type { Additions } from './additions.ts';
 import { catalogueOf, type Catalogue } from './catalogue.ts';
 import { IndexFile } from './index-file.ts';
 import { outlineOf, type Outline } from './outline.ts';
+import { catalogueWith, erasuresWith, extendRecent, type RecentAdditions } from './recent-additions.ts';
 import { chartTerms } from './terms.ts';
 
 /** Maximum number of decrypted catalogues. One of ten years takes about a megabyte. */
@@ -62,6 +64,8 @@ interface Rows {
   erasures: ErasureMemory;
   outline: Outline;
   catalogue: Catalogue;
+  /** Completes `catalogue` and `erasures`. */
+  recent: RecentAdditions | null;
 }
 
 export const hasFullScope = (periods: readonly TeamPeriod[]): boolean =>
@@ -110,7 +114,7 @@ export class PatientIndex {
   /** Undefined if the record must be read again. An index of 0.10.0 has no catalogues. */
   catalogue(patient: string): Catalogue | undefined {
     if (!this.isWhole(patient)) return undefined;
-    const catalogue = this.#catalogues.get(patient) ?? this.#file.get('catalogue', patient);
+    const catalogue = this.#catalogues.get(patient) ?? this.#readCatalogue(patient);
     if (catalogue === undefined || catalogue.height !== this.#patients.get(patient)?.height) return undefined;
     this.#catalogues.delete(patient);
     this.#catalogues.set(patient, catalogue);
@@ -133,7 +137,8 @@ export class PatientIndex {
   }
 
   erasures(patient: string): ErasureMemory | undefined {
-    return this.#file.get('erasures', patient);
+    const [earlier, recent] = [this.#file.get('erasures', patient), this.#file.get('recent', patient)];
+    return earlier && recent ? erasuresWith(earlier, recent) : earlier;
   }
 
   /** Moves the cursor, after deleting everything about the `dropped` patients and then storing the `changed` ones. */
@@ -163,6 +168,7 @@ export class PatientIndex {
       this.#file.put('erasures', patient, erasures);
       this.#file.put('outline', patient, outlineOf(chart));
       this.#file.put('catalogue', patient, catalogue);
+      this.#file.put('recent', patient, null);
       this.#file.setTerms(patient, chartTerms(chart, this.#account));
     });
     if (erasures.erased.length > 0) this.#file.scrub();
@@ -172,12 +178,8 @@ export class PatientIndex {
   }
 
   /** Adds new resources and versions to a record that is indexed already. */
-  extendRecord(
-    patient: string,
-    entry: IndexedPatient,
-    { added, catalogue }: { readonly added: readonly ResourceView[]; readonly catalogue: Catalogue },
-    erasures: ErasureMemory,
-  ): void {
+  extendRecord(patient: string, entry: IndexedPatient, additions: Additions, erasures: ErasureMemory): void {
+    const { added, catalogue } = additions;
     const [chart, people] = [indexResources(added), peopleRows(added)];
     this.#file.transaction(() => {
       this.#file.put('patient', patient, entry);
@@ -185,9 +187,13 @@ export class PatientIndex {
         const others = this.#file.get('people', patient)?.filter(({ key }) => !chart.byKey.has(key));
         this.#file.put('people', patient, [...people, ...(others ?? [])]);
       }
-      this.#file.put('erasures', patient, erasures);
+      const recent = extendRecent(this.#file.get('recent', patient) ?? undefined, additions, erasures);
+      this.#file.put('recent', patient, recent ?? null);
+      if (recent === undefined) {
+        this.#file.put('erasures', patient, erasures);
+        this.#file.put('catalogue', patient, catalogue);
+      }
       this.#file.put('outline', patient, outlineOf(chart, this.outline(patient)));
-      this.#file.put('catalogue', patient, catalogue);
       this.#file.addTerms(patient, chartTerms(chart, this.#account));
     });
     if (people.length > 0) this.#people.delete(patient);
@@ -208,6 +214,11 @@ export class PatientIndex {
 
   close(): void {
     this.#file.close();
+  }
+
+  #readCatalogue(patient: string): Catalogue | undefined {
+    const [earlier, recent] = [this.#file.get('catalogue', patient), this.#file.get('recent', patient)];
+    return earlier && recent ? catalogueWith(earlier, recent) : earlier;
   }
 
   #note(patient: string, entry: IndexedPatient): void {
