@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Argument, Command } from 'commander';
+import { fromHex } from '#crypto';
 import { ROOT } from '../../scripts/devnet/entry-points.ts';
 import { diskUsage } from './jobs/meter.ts';
 import { cpuSeconds, devnetCpuSeconds } from './network/cpu-time.ts';
@@ -103,7 +104,7 @@ async function feed(ward: Ward, server: WardServer): Promise<void> {
   await meter.measure('a message in a backlog', options.messages, () =>
     server.file(messages(options.messages)),
   );
-  const singles = messages(2 * FEED_PATIENTS);
+  const singles = messages(FEED_PATIENTS);
   await meter.measure('a message by itself', singles.length, async () => {
     for (const message of singles) await server.file([message]);
   });
@@ -131,7 +132,9 @@ async function wardRound(ward: Ward, server: WardServer, [short, long]: WardPati
   const doctor = await ward.signIn('doctor');
   const before = receivedBytes();
   for (const { id } of few)
-    await doctor.chart({ patient: id }).search({ type: 'Observation', text: `loinc:${WEIGHT_CODE}` });
+    await doctor
+      .chart({ patient: fromHex(id) })
+      .search({ type: 'Observation', text: `loinc:${WEIGHT_CODE}` });
   say(
     `  the SDK's first search: ${((receivedBytes() - before) / few.length / 1000).toFixed(0)} kB from the node`,
   );

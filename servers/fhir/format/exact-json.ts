@@ -57,10 +57,14 @@ export function mapReferences(value: unknown, refer: (reference: string) => stri
 /** Lists the references that `mapReferences` would visit. */
 export function listReferences(value: unknown): Set<string> {
   const found = new Set<string>();
-  mapReferences(value, (reference) => {
-    found.add(reference);
-    return reference;
-  });
+  const visit = (one: unknown): void => {
+    if (Array.isArray(one)) for (const item of one) visit(item);
+    else if (isObject(one))
+      for (const [name, child] of Object.entries(one))
+        if (typeof child !== 'string') visit(child);
+        else if (isReference(name, child)) found.add(child);
+  };
+  visit(value);
   return found;
 }
 

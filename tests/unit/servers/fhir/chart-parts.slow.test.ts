@@ -1,4 +1,7 @@
 /** An institution's server opens only a part of a chart for most requests, and answers as the whole chart would. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { fromHex, toHex, utf8 } from '#crypto';
 import { ChartCache } from '../../../../servers/fhir/account/chart-cache.ts';
@@ -179,6 +182,32 @@ it('opens only what a search finds, and what a write refers to', async () => {
   await openedBy(() => server.transaction(putEntry(lab(reference, 2, { id: 'long', encounter }))));
   await openedBy(() => server.put(lab(reference, 3, { id: 'long', encounter })));
   await openedBy(() => server.call('DELETE', 'Observation/long'));
+});
+
+it('still knows the latest writes to a chart after a restart', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'phr-chart-parts-'));
+  const start = (): ReturnType<Hospital['start']> => hospital.start(join(directory, 'index.sqlite'));
+  const { reference } = await hospital.admit('Again');
+  const search = `Observation?patient=${reference}&code=${CODES[0]}`;
+  const first = await start();
+  for (const [id, n] of [
+    ['kept', 0],
+    ['changed', 1],
+    ['changed', 3],
+  ] as const)
+    await first.put(lab(reference, n, { id }));
+  await first.get(search);
+  await first.router.close();
+  const second = await start();
+  const [found, isWhole] = await on('part', () => second.get(search));
+  await second.router.close();
+  rmSync(directory, { recursive: true });
+  expect([
+    responseResources(found)
+      .map(({ id }) => id)
+      .toSorted(),
+    isWhole,
+  ]).toEqual([['changed', 'kept'], false]);
 });
 
 it('serves other patients while a long chart is being indexed', async () => {
