@@ -55,7 +55,7 @@ export function describeRegistrationWorkflow(clinic: () => ClinicFixture): void 
     await press(uiText('shell.sign-out'));
   });
 
-  it('approving a patient with the same name as another needs a second confirmation, and warns that name search will not find the patient', async () => {
+  it('approving a patient with the same name as another needs a second confirmation, and leaves her findable until somebody decides', async () => {
     const fixture = clinic();
     await apply(fixture, `${account}-too`);
     await keyboardUser(await fixture.inEnglish(null)).press(uiText('shell.sign-out'));

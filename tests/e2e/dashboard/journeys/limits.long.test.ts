@@ -1,10 +1,12 @@
 /** Tests a doctor's page without an event stream, and the rate limit on searches by name. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import { IDENTITY_SEARCHES_PER_DAY } from '#node/services';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
+import { WAIT_MS } from '../../../tier.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
 import { click, fillIdentity, inspect, see } from '../support/desk-steps.ts';
 import { navigateAndWait, signInToHome } from '../support/journey-steps.ts';
@@ -34,21 +36,21 @@ beforeAll(async () => {
     hire('Ada', 'auditor', 'west'),
   ]);
   const team = await foundTeam('Elm Street', nodes.administrators('north'), [gp, partner], {});
-  for (const { name } of nodes.plan.nodes)
-    await nodes.administrators(name as NodeName)[0].identities.ensureKey();
   const profile = { family: 'Vogel', given: 'Erna', birthDate: '1941-03-02' };
   ({ patient } = await gp.cards.enrol({ profile, team, emergency: true }));
+  // Her check could not run without these keys.
+  for (const { name } of nodes.plan.nodes)
+    await nodes.administrators(name as NodeName)[0].identities.ensureKey();
 });
 afterAll(() => fixture?.close());
 
-it('asks the administrators to complete an identity check that reception skipped', async () => {
+it('finishes an identity check that could not run, while an administrator is signed in', async () => {
+  const { identities } = fixture.nodes.administrators('north')[1];
+  expect((await identities.untagged()).map(toHex)).toContain(toHex(patient));
   const office = await signIn(await fixture.administrator('north', 0), 'administrator', 'north');
-  await see(office, uiText('administrator.untagged.open'));
-  await inspect(office, 'limits-home');
-  await office.getByRole('link', { name: uiText('administrator.untagged.open') }).click();
-  await click(office, uiText('administrator.untagged.action'));
-  await see(office, uiText('administrator.untagged.done'));
-  await inspect(office, 'limits-checks');
+  await expect
+    .poll(async () => (await identities.untagged()).map(toHex), { timeout: WAIT_MS, interval: 1000 })
+    .not.toContain(toHex(patient));
   await office.close();
 });
 

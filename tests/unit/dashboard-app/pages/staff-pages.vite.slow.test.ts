@@ -44,18 +44,23 @@ const pia = {
 it.each([
   ['South', []],
   ['East', ['tag']],
-])('a move to South with a namesake at %s is accepted with the tags %j', async (institution, identifiers) => {
-  worker.answer('administrator.getMove', { ...pia, destination: 'South', isDue: true });
-  worker.answer('administrator.findIdentityMatches', {
-    identifiers: ['tag'],
-    matches: [{ id: 'ab', institution }],
-    unchecked: [],
-  });
-  await show(MovePage, { id: 'pia' });
-  await press(t('administrator.move.look'));
-  await press(t('administrator.move.submit'));
-  expect(worker.inputs('administrator.acceptMove')).toEqual([{ id: 'pia', identifiers }]);
-});
+])(
+  'a move to South with a namesake at %s is accepted with the free tags %j',
+  async (institution, identifiers) => {
+    worker.answer('administrator.getMove', { ...pia, destination: 'South', isDue: true });
+    worker.answer('administrator.findIdentityMatches', {
+      identifiers,
+      ...(institution === 'South' && { isHidden: true }),
+      matches: [{ id: 'ab', institution }],
+      unchecked: [],
+    });
+    await show(MovePage, { id: 'pia' });
+    await press(t('administrator.move.look'));
+    expect(textOf().includes(t('administrator.move.namesake'))).toBe(institution === 'South');
+    await press(t('administrator.move.submit'));
+    expect(worker.inputs('administrator.acceptMove')).toEqual([{ id: 'pia', identifiers }]);
+  },
+);
 
 it('a move without a date of birth is accepted once the administrator chooses to skip the check', async () => {
   const undated = { ...pia, profile: { ...profile, birthDate: '' } };
