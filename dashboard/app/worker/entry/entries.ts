@@ -39,7 +39,8 @@ import {
 } from '../record/write-records.ts';
 import { pendingResources } from '../record/outbox.ts';
 import { recordById } from '../record/find-and-open.ts';
-import { keyInformationRecords, loadKeyInformation, patientIdentity } from '../record/key-information.ts';
+import { keyInformationRecords, loadKeyInformation } from '../record/key-information.ts';
+import { patientIdentity } from '../record/patient-identity.ts';
 import {
   isClinician,
   newEntryAccess,

@@ -13,7 +13,8 @@ import {
 } from '#client/clinical';
 import { chartOf } from '../record/chart-access.ts';
 import { recordById } from '../record/find-and-open.ts';
-import { keyInformationRecords, patientIdentity } from '../record/key-information.ts';
+import { keyInformationRecords } from '../record/key-information.ts';
+import { patientIdentity } from '../record/patient-identity.ts';
 import {
   requireFormAccess,
   requireReadAccess,

@@ -1,6 +1,5 @@
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { getConsult, sendConsultNote, unreadByShare } from './consult.ts';
-import { listUpcomingAppointments } from '../entry/appointments.ts';
 
 const loadConversation = () => import('./conversation.ts');
 
@@ -19,5 +18,8 @@ export const messagingCalls = {
   'contact.sendConsultNote': sendConsultNote,
   'contact.unreadByShare': unreadByShare,
   /** Guardians use this call too. `patient` is a hex id, or empty for the user's own record. */
-  'contact.listUpcomingAppointments': listUpcomingAppointments,
+  'contact.listUpcomingAppointments': lazyCall(
+    () => import('../entry/appointments.ts'),
+    (calls) => calls.listUpcomingAppointments,
+  ),
 };

@@ -8,8 +8,8 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { lazyCall } from '../rpc/lazy-call.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import type { LengthenInput, RevokeInput, ShareInput } from '../sharing/share-calls.ts';
-import { acknowledgeCardUses, getNewCardUses } from '../team/history.ts';
 
+const cardUses = () => import('../team/history.ts');
 const claim = () => import('../desk/claim.ts');
 const closure = () => import('./closure.ts');
 const emergency = () => import('./emergency.ts');
@@ -130,8 +130,8 @@ export const patientCalls = {
   'team.blockCard': lazyCall(teams, (module) => module.blockCard),
   'team.issueOwnCard': lazyCall(teams, (module) => module.issueOwnCard),
   'team.getKeyHistory': lazyCall(auditLog, (module) => module.getKeyHistory),
-  'team.getNewCardUses': getNewCardUses,
-  'team.acknowledgeCardUses': acknowledgeCardUses,
+  'team.getNewCardUses': lazyCall(cardUses, (module) => module.getNewCardUses),
+  'team.acknowledgeCardUses': lazyCall(cardUses, (module) => module.acknowledgeCardUses),
   'desk.requestClaim': lazyCall(claim, (module) => module.requestClaim),
   'desk.getClaimStep': getClaimStep,
   'desk.claimKeys': lazyCall(claim, (module) => module.claimKeys),

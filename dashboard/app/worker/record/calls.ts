@@ -2,8 +2,6 @@ import { countPendingAuditEntries, reportPrinted } from './audit-reports.ts';
 import { listAuthorNames, listRemovedEntries } from './authorship.ts';
 import { outboxCalls } from './outbox.ts';
 import { allowingGaps } from './find-and-open.ts';
-import { getKeyInformation } from './read-handlers.ts';
-import { getLatestMeasurements } from './measurements/latest.ts';
 import type { RecordListInput } from './record-list.ts';
 import { assessObservations } from './measurements/add-observations.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
@@ -43,12 +41,18 @@ function reading<Input, Output>(read: (chart: ChartAccess, input: Input) => Prom
  * of a share.
  */
 export const recordCalls = {
-  'record.getKeyInformation': getKeyInformation,
+  'record.getKeyInformation': lazyCall(
+    () => import('./read-handlers.ts'),
+    (module) => module.getKeyInformation,
+  ),
   'record.getKeyHelpers': lazyCall(
     () => import('./key-helpers.ts'),
     (module) => module.getKeyHelpers,
   ),
-  'record.getLatestMeasurements': getLatestMeasurements,
+  'record.getLatestMeasurements': lazyCall(
+    () => import('./measurements/latest.ts'),
+    (module) => module.getLatestMeasurements,
+  ),
   'record.assessObservations': assessObservations,
   'record.buildRecordList': async (context: WorkerContext, input: ChartRef & RecordListInput) =>
     buildRecordList(await requireReadAccess(context, input), input, context.part),

@@ -4,9 +4,6 @@ import {
   ClientError,
   lastNote,
   lettersAfter,
-  mapPerClient,
-  ownerIn,
-  ownerResource,
   parseRecordResource,
   readKeyRecords,
   RECORD_VIEW_NAMES,
@@ -43,6 +40,7 @@ import { entryRights, type EntryRights } from './authorship.ts';
 import { entriesInBanner } from './banner-allergies.ts';
 import { openEntryKind, type EntryKind } from './resource-view.ts';
 import { chartOf, type ChartAccess } from './chart-access.ts';
+import { patientIdentity } from './patient-identity.ts';
 import { quoteViews, type QuoteView } from './quote-view.ts';
 import { proofAtHeight, withGaps, type ProofView } from './proof.ts';
 
@@ -147,8 +145,6 @@ export interface KeyInformationView {
   checkpoint?: { author: string; authorName: string; timeMs: number } | undefined;
 }
 
-const owners = mapPerClient<Resource>();
-
 /** See `readKeyRecords`. */
 type KeyInformationScope = Parameters<typeof readKeyRecords>[1];
 
@@ -172,14 +168,6 @@ export async function keyInformationRecords(
 /** Opens the key information, which every list of records needs as its context. */
 export const readListContext = (chart: ChartAccess): Promise<KeyRecords | undefined> =>
   keyInformationRecords(chart, { defersDocuments: true }).catch(tolerateFailure(chart.options));
-
-/** The patient's identity from the account application, or from its copy in the record. */
-export async function patientIdentity(
-  chart: ChartAccess,
-  records: readonly OpenedRecord[],
-): Promise<Resource | undefined> {
-  return ownerIn(records, chart.patient) ?? (chart.share ? undefined : await identityFromAccount(chart));
-}
 
 /** Loads the key information, as far as the user may open it. */
 export async function loadKeyInformation(
@@ -403,24 +391,4 @@ export function buildKeyInformationView(
   const card = view.sections.find(({ section }) => section === 'allergies');
   const allergyEntries = card && entriesInBanner(banner, card);
   return allergyEntries ? { ...view, banner: { ...view.banner, allergyEntries } } : view;
-}
-
-/**
- * The patient's identity from the application, which only the patient and the institution's administrators
- * can open. Undefined for anybody else.
- */
-async function identityFromAccount({ client, patient, options }: ChartAccess): Promise<Resource | undefined> {
-  const known = owners(client).get(toHex(patient));
-  if (known !== undefined) return known;
-  try {
-    const person = await client.people.find(patient, options);
-    const profile = person === undefined ? undefined : await client.profiles.of(person, options);
-    if (profile === undefined) return undefined;
-    const owner = ownerResource(patient, profile);
-    owners(client).set(toHex(patient), owner);
-    return owner;
-  } catch {
-    // The application is encrypted for others, so the record must supply the identity.
-    return undefined;
-  }
 }

@@ -1,5 +1,9 @@
+import { toHex } from '#crypto';
 import {
   buildDisplayContext,
+  mapPerClient,
+  ownerIn,
+  ownerResource,
   patientNameIn,
   readPatientName,
   tolerateFailure,
@@ -7,9 +11,9 @@ import {
   type OpenedRecord,
   type PatientName,
 } from '#client/sdk';
-import { buildPatientBanner } from '#client/clinical';
+import { buildPatientBanner, type Resource } from '#client/clinical';
 import { chartOf, type ChartAccess } from './chart-access.ts';
-import { patientIdentity, type BannerView } from './key-information.ts';
+import type { BannerView } from './key-information.ts';
 
 export type PatientIdentityView = PatientName;
 
@@ -44,4 +48,34 @@ export async function personIn(
   records: readonly OpenedRecord[],
 ): Promise<PatientIdentityView> {
   return patientNameIn(records, await patientIdentity(chart, records));
+}
+
+const owners = mapPerClient<Resource>();
+
+/** The patient's identity from the account application, or from its copy in the record. */
+export async function patientIdentity(
+  chart: ChartAccess,
+  records: readonly OpenedRecord[],
+): Promise<Resource | undefined> {
+  return ownerIn(records, chart.patient) ?? (chart.share ? undefined : await identityFromAccount(chart));
+}
+
+/**
+ * The patient's identity from the application, which only the patient and the institution's administrators
+ * can open. Undefined for anybody else.
+ */
+async function identityFromAccount({ client, patient, options }: ChartAccess): Promise<Resource | undefined> {
+  const known = owners(client).get(toHex(patient));
+  if (known !== undefined) return known;
+  try {
+    const person = await client.people.find(patient, options);
+    const profile = person === undefined ? undefined : await client.profiles.of(person, options);
+    if (profile === undefined) return undefined;
+    const owner = ownerResource(patient, profile);
+    owners(client).set(toHex(patient), owner);
+    return owner;
+  } catch {
+    // The application is encrypted for others, so the record must supply the identity.
+    return undefined;
+  }
 }

@@ -16,13 +16,13 @@ import {
   type KnownValue,
 } from '#client/sdk';
 import { chartOf, listChartAccess, type ChartAccess } from '../record/chart-access.ts';
+import { identityOnlyView, linksToOpen, type BannerView } from '../record/key-information.ts';
 import {
-  identityOnlyView,
-  linksToOpen,
+  identityBanner,
   patientIdentity,
-  type BannerView,
-} from '../record/key-information.ts';
-import { identityBanner, personIn, type PatientIdentityView } from '../record/patient-identity.ts';
+  personIn,
+  type PatientIdentityView,
+} from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** The parts of a banner that a checkpoint's `banner` list covers. */

@@ -32,6 +32,8 @@ export const HOME_LATER_SOURCES = [
   'dashboard/app/worker/alerts/email-choice.ts',
   'dashboard/app/worker/patient/closure.ts',
   'dashboard/app/worker/patient/emergency.ts',
+  'dashboard/app/worker/record/read-handlers.ts',
+  'dashboard/app/worker/record/measurements/latest.ts',
   'dashboard/app/i18n/catalogue-en-deferred.ts',
   'client/sdk/teamwork/news/list.ts',
   'client/sdk/reading/measurements/read-older.ts',

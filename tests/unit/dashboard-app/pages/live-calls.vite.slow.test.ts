@@ -21,6 +21,12 @@ vi.mock('../../../../dashboard/app/worker/rpc/call.ts', () => ({
       else if (!name.startsWith('live.')) resolve(name === 'outbox.beginWrite' ? input : { ...input });
     }),
 }));
+// The answers here are not the shapes that views are read from.
+vi.mock('../../../../dashboard/app/state/reported-views.ts', () => ({
+  viewsOf: () => [],
+  reportViews() {},
+  useReportedViews() {},
+}));
 
 const CHART = 'record.getKeyInformation';
 const ME = { kind: 'signed-in', person: { id: 'me', role: 'patient', state: 'active', name: '' } };

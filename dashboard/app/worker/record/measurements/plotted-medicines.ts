@@ -11,7 +11,8 @@ import {
 } from '#client/sdk';
 import type { ChartAccess } from '../chart-access.ts';
 import { openedRecordCache, recordById } from '../find-and-open.ts';
-import { loadKeyInformation, patientIdentity, type KeyInformationView } from '../key-information.ts';
+import { loadKeyInformation, type KeyInformationView } from '../key-information.ts';
+import { patientIdentity } from '../patient-identity.ts';
 
 /** How far back the versions of one entry are followed. */
 const VERSIONS_MAX = 16;
