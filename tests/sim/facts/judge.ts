@@ -119,7 +119,9 @@ function judgeRow(row: Row, fact: Fact, wording: Wording, model: Model): Fault |
   const isAlone = !fact.copy && model.current.filter(({ topic }) => topic === fact.topic).length === 1;
   if (row.range === null && wording.range && wording.doubts.size === 0 && isAlone) return 'range';
   if (fact.steps.length === 1 && row.isByPatient === (wording.author !== 'patient')) return 'author';
-  if (row.list === 'previous' && model.isSeries(fact) && model.countLater(fact) !== 1) return 'not-latest';
+  // The last number is the previous value of a failed sample.
+  const isPrevious = model.countLater(fact) === 1 || (model.isLatest(fact) && model.isBeforeFailure(fact));
+  if (row.list === 'previous' && model.isSeries(fact) && !isPrevious) return 'not-latest';
   if (row.remarks !== undefined && !wording.qualifiers.every((one) => one.test(row.remarks!)))
     return 'unqualified';
   if (row.date !== undefined && hasOneDate && !isSameTime(row.date, wording)) return 'date';
