@@ -83,16 +83,17 @@ export async function importFilesAs(
       // One bad file does not stop the others.
       if (files.length === 1 || !(error instanceof RecordsError)) throw error;
       failed += 1;
-      const message = `${file.name}: ${fileErrorAsSkipped(error).text}`;
-      const report = { code: error.code, message, exitCode: EXIT.error };
       if (listener) listener.onError(file, error);
-      else
-        io.err(
-          `${options.flag('json') ? JSON.stringify({ error: report }) : wrapLine(message, io.columns)}\n`,
-        );
+      else printFileError(args, file, error);
     }
   }
   return failed === 0 ? EXIT.ok : EXIT.error;
+}
+
+function printFileError({ options, io }: CommandArgs, file: ImportInputFile, error: RecordsError): void {
+  const message = `${file.name}: ${fileErrorAsSkipped(error).text}`;
+  const report = { code: error.code, message, exitCode: EXIT.error };
+  io.err(`${options.flag('json') ? JSON.stringify({ error: report }) : wrapLine(message, io.columns)}\n`);
 }
 
 const refusalWarning = ({ name }: ImportInputFile): string =>

@@ -86,8 +86,14 @@ export function entryOf(kept: StoredResource, view: ResourceView | undefined): C
     ]),
   ];
   const kin = [
-    ...[kept.id, record, corrects, corrected, correctionOf],
-    ...[ownKey, versionKeyOf(toR4(resource)), UUID.test(id) ? id : undefined],
+    kept.id,
+    record,
+    corrects,
+    corrected,
+    correctionOf,
+    ownKey,
+    versionKeyOf(toR4(resource)),
+    UUID.test(id) ? id : undefined,
   ];
   const reading = type === 'Observation' ? versions.find(({ device }) => device !== undefined) : undefined;
   return {

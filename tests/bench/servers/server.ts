@@ -61,7 +61,10 @@ export async function startServer(
     { env: { ...process.env, PHR_STATE_DIR: inHome('state') }, stdio: ['ignore', log, log, 'ipc'] },
   );
   const exited = once(child, 'exit');
-  cleanup.defer(async () => void (await Promise.all([child.kill(), exited])));
+  cleanup.defer(async () => {
+    child.kill();
+    await exited;
+  });
   const until = async (isDone: () => boolean | Promise<boolean>, pauseMs = 250): Promise<void> => {
     while (!(await isDone())) {
       if (child.exitCode !== null) throw new Error(readFileSync(inHome('log'), 'utf8').slice(-2000));
@@ -71,7 +74,7 @@ export async function startServer(
   const send = (path: string, body?: object, method = body ? 'POST' : 'GET'): Promise<Response> =>
     fetch(`http://127.0.0.1:${port}/fhir/${path}`, {
       method,
-      body: body ? JSON.stringify(body) : null,
+      ...(body && { body: JSON.stringify(body) }),
       headers: {
         authorization: `Bearer ${readFileSync(inHome('token'), 'utf8').trim()}`,
         'content-type': 'application/fhir+json',

@@ -99,6 +99,10 @@ function judgePresence({ state, withheld }: Fact, model: Model): Fault | undefin
   return model.isShare && withheld === 'yes' ? 'leak' : undefined;
 }
 
+/** The last number is also the previous value of a failed sample. */
+const isPrevious = (fact: Fact, model: Model): boolean =>
+  model.countLater(fact) === 1 || (model.isLatest(fact) && model.isBeforeFailure(fact));
+
 /** @param wording the version that the row shows */
 function judgeRow(row: Row, fact: Fact, wording: Wording, model: Model): Fault | undefined {
   if (isOutsider(wording.subject)) return 'stranger';
@@ -119,9 +123,7 @@ function judgeRow(row: Row, fact: Fact, wording: Wording, model: Model): Fault |
   const isAlone = !fact.copy && model.current.filter(({ topic }) => topic === fact.topic).length === 1;
   if (row.range === null && wording.range && wording.doubts.size === 0 && isAlone) return 'range';
   if (fact.steps.length === 1 && row.isByPatient === (wording.author !== 'patient')) return 'author';
-  // The last number is the previous value of a failed sample.
-  const isPrevious = model.countLater(fact) === 1 || (model.isLatest(fact) && model.isBeforeFailure(fact));
-  if (row.list === 'previous' && model.isSeries(fact) && !isPrevious) return 'not-latest';
+  if (row.list === 'previous' && model.isSeries(fact) && !isPrevious(fact, model)) return 'not-latest';
   if (row.remarks !== undefined && !wording.qualifiers.every((one) => one.test(row.remarks!)))
     return 'unqualified';
   if (row.date !== undefined && hasOneDate && !isSameTime(row.date, wording)) return 'date';

@@ -137,9 +137,11 @@ it('waits for the next hour when the checks are used up, and stores known patien
   const plain = setTimeout;
   vi.spyOn(globalThis, 'setTimeout').mockImplementation((run, ms = 0, ...rest) => {
     if (ms < HOUR_MS / 2 || ms > HOUR_MS) return plain(run, ms, ...rest);
-    return plain(async () => {
-      meanwhile.push(await s.read(s.north.partner, patient));
-      run();
+    return plain(() => {
+      void s
+        .read(s.north.partner, patient)
+        .then((entries) => meanwhile.push(entries))
+        .finally(run);
     });
   });
   const { outcomes } = await moveIn('later', { patience: undefined });

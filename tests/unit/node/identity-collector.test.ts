@@ -92,7 +92,12 @@ it('an oracle does not report its own failure as a refusal', () => {
 it('holds back bulk checks while the desks still have 30 of the hour', async () => {
   const { state } = standardConsortium();
   const rows = { ...rowsInMemory(), get: () => undefined };
-  const init = { nodeId: NORTH, oracle: oracleOf(() => state, rows), institutions: () => [NORTH], state: () => state };
+  const init = {
+    nodeId: NORTH,
+    oracle: oracleOf(() => state, rows),
+    institutions: () => [NORTH],
+    state: () => state,
+  };
   const { id } = person('alice');
   const answered = async (purpose: string): Promise<number> => {
     const question = { requester: id, applicant: id, blinded, purpose };

@@ -86,9 +86,7 @@ export function shortAllergyPhrase(main: Item, context: RecordContext): Phrase {
     ...(doubts.some(isEmptyPhrase) ? [] : distinctPhrases(doubts)),
     disputed,
   ]);
-  const reactions = distinctPhrases(
-    current.flatMap(({ resource }) => worstReactions(resource, context)),
-  );
+  const reactions = distinctPhrases(current.flatMap(({ resource }) => worstReactions(resource, context)));
   const aside = joinPhrases([risk, joinPhrases(reactions, '; ')], ': ');
   const isUnnamed = comparable(name) === comparable(keyedPhrase('unnamed'));
   return [isUnnamed ? keyedPhrase('unnamed-allergy') : name, isEmptyPhrase(aside) ? '' : [' (', aside, ')']];

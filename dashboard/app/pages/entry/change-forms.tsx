@@ -97,15 +97,9 @@ function nameErrors(name: string, quoted: Quoted): FieldError[] {
   return fieldErrorIf(!isNamed, 'name', t('entry.change.name.unknown'));
 }
 
-function ChangeForm({
-  chart,
-  record,
-  row,
-  action,
-  entry,
-  quoted,
-  onSaved,
-}: Props & { entry?: RecordView; quoted: Quoted }) {
+type FormProps = Props & { entry?: RecordView; quoted: Quoted };
+
+function ChangeForm({ chart, record, row, action, entry, quoted, onSaved }: FormProps) {
   const { patient } = chart.chartRef;
   const form = useDraft(`change:${patient}:${row || record}:${action}`, {
     name: quoted.name,

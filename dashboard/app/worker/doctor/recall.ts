@@ -21,10 +21,8 @@ export interface RecallView extends Pick<RecallProgress, 'done' | 'total'> {
   csv?: string;
 }
 
-export async function listRecall(
-  context: WorkerContext,
-  { team, run: _, ...query }: RecallInput,
-): Promise<RecallView> {
+export async function listRecall(context: WorkerContext, input: RecallInput): Promise<RecallView> {
+  const { team, run: _, ...query } = input;
   const list = await context
     .signedIn()
     .client.recall(
