@@ -14,8 +14,9 @@ import type { Submitted } from '../../network/ledger/submission.ts';
 import { sealLockedBoxes } from '../team-keys/locked-boxes.ts';
 import type { TeamKeyKeeper } from '../team-keys/team-key-keeper.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import { BoxVerifier } from './box-verifier.ts';
-import { compareKeys, type Comparison, type Finding } from './findings.ts';
+import type { Comparison, Finding } from './findings.ts';
 import { GenerationLogs } from './generation-log.ts';
 import {
   CONFLICT_CODES,
@@ -24,7 +25,7 @@ import {
   type KeyringStatus,
   type KeyStore,
 } from './key-store.ts';
-import { reportKeys, type KeyFinding } from './report.ts';
+import type { KeyFinding } from './report.ts';
 
 /** One patient's loaded keyring, and the two repairs that need `Keyrings`. */
 export interface ReconciledKeyring {
@@ -112,7 +113,7 @@ export class Reconciler {
     const { keys, state } = this.#connection;
     const { patient } = keyring;
     const [{ hasUnsharedSeeds }, newest] = [store, store.held.at(-1)];
-    const from = await state.read([...keyringKeys(patient, keys.id), stateKeys.auditCount(patient)], options);
+    const [from, { compareKeys }] = await Promise.all([state.read([...keyringKeys(patient, keys.id), stateKeys.auditCount(patient)], options), import('./findings.ts').catch(throwUnreachable)]);
     const inspection = {
       self: keys.id,
       keyring,
@@ -155,6 +156,7 @@ export class Reconciler {
   async report(subject: ReconciledKeyring, options: CallOptions): Promise<KeyFinding[]> {
     const { keys, state } = this.#connection;
     const { keyring } = subject;
+    const { reportKeys } = await import('./report.ts').catch(throwUnreachable);
     const findings = keyring.seeds.length > 0 ? (await this.#compare(subject, options)).findings : [];
     return await followState(
       state,
