@@ -24,6 +24,7 @@ let nodes: FourNodes;
 let hasFailed = true;
 const accounts = new Map<string, PersonKeys>();
 const tokens = new Map<string, string>();
+const clients = new Map<string, PhrClient>();
 const facts = { record: new Uint8Array(), height: 0 };
 const id = (name: string): Uint8Array => accounts.get(name).id;
 
@@ -255,7 +256,6 @@ async function signed(name: string, change): Promise<object> {
 beforeAll(async () => {
   nodes = await FourNodes.open('access-matrix', 23_300);
   const [first, second] = nodes.administrators('north');
-  const clients = new Map<string, PhrClient>();
   const join = async (name: string, role: string, approvers = [first, second]): Promise<void> => {
     const client = nodes.client(nodes.person(name), 'north');
     accounts.set(name, client.keys);

@@ -86,7 +86,7 @@ const bare = (text: string): string =>
 const isSaidBy = (statement: Phrase, label: Phrase): boolean =>
   isKind(label) && spaced(statement).includes(spaced(label));
 
-/** Whether an entry was withdrawn. A result that a laboratory has replaced has the same status, but is an older version. @internal */
+/** Whether an entry was withdrawn. A result that a laboratory has replaced has the same status, but is an older version. */
 export const isMistake = (resource: JsonObject): boolean =>
   isEnteredInError(resource) && at(resource, 'extension', 'url') !== HL7_REPLACED_URL;
 

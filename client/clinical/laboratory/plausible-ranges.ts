@@ -49,7 +49,7 @@ const RANGES: readonly (readonly [codes: string, unit: string, low: number, high
   ['10535-3', 'ng/mL', 0, 10], // Digoxin
 ];
 
-/** The plausible results of a named test, in `unit`; undefined if the test has no range or the unit does not fit. @internal */
+/** The plausible results of a named test, in `unit`; undefined if the test has no range or the unit does not fit. */
 export function plausibleResults(test: string, unit: string): { low: number; high: number } | undefined {
   const analyte = ANALYTES.find(({ name }) => name === test) ?? analyteByName(test);
   const range = analyte && RANGES.find(([codes]) => codes.split(' ').map(analyteByCode).includes(analyte));

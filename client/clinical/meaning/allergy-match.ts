@@ -58,7 +58,7 @@ const isDistinctive = (word: string): boolean => !SHARED.has(word);
 
 /**
  * Like `matchesAllergen`, for a mark that stays in the list of medicines. A shared salt or form is not enough, so that an
- * allergy to morphine sulfate does not mark ferrous sulfate. An allergen that has only such words needs them all. @internal
+ * allergy to morphine sulfate does not mark ferrous sulfate. An allergen that has only such words needs them all.
  */
 export function namesAllergen(medicine: string, allergen: string): boolean {
   const words = comparedWords(medicine);

@@ -106,14 +106,15 @@ describe('a document of 40 MB in the browser', () => {
     expect(all.fixture.complaints).toEqual([]);
   });
 
-  it('choosing the same file again uploads nothing', async () => {
+  it('choosing the same file under another title uploads only the corrected entry', async () => {
     const blocks = all.fixture.blocksAt();
     await navigateInApp(page, '/patient/records?form=document');
     await page.locator('#file').setInputFiles(file);
     await page.getByLabel(uiText('patient.document.name')).fill('The same');
     await button(uiText('patient.document.add')).click();
     await expect.poll(async () => await page.getByText(uiText('patient.document.added')).count()).toBe(2);
-    expect(all.fixture.blocksAt()).toBe(blocks);
+    // The entry's header and body.
+    expect(all.fixture.blocksAt() - blocks).toBe(2);
   });
 
   it('an interrupted upload is listed after a reload and a new sign-in, and can be resumed or discarded', async () => {

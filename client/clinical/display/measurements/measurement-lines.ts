@@ -66,11 +66,11 @@ const datePhrase = ({ written, timeMs }: { readonly written?: string; readonly t
 export const labResultTime = ({ written }: LabResult): Phrase =>
   written === undefined ? keyedPhrase('no-date') : { date: written };
 
-/** A converted number has no more digits than a laboratory reports, and loses none of its whole ones. @internal */
+/** A converted number has no more digits than a laboratory reports, and loses none of its whole ones. */
 export const roundConverted = (value: number): number =>
   Math.abs(value) >= 100 ? Math.round(value) : Number(value.toPrecision(3));
 
-/** A result in the unit of its series, and how it was reported if that differs. @internal */
+/** A result in the unit of its series, and how it was reported if that differs. */
 export function inSeriesUnit(
   { text, value = 0, bound, isConverted }: LabResult,
   unit: string,

@@ -1,6 +1,6 @@
 import type { When } from '#base';
 import { useEffect, useState } from 'preact/hooks';
-import { DateOrTime, Tag } from '../../design/index.ts';
+import { DateOrTime } from '../../design/index.ts';
 import { minuteText, relativeTimeText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
@@ -14,10 +14,6 @@ export function alertValueText({ read }: AlertView): string {
   const value = resourceValueText(read);
   return value === '' ? t('urgent.unreadable') : listText([resourceTitleText(read), value], ' ');
 }
-
-/** Says that an urgent value no longer stands. */
-export const ChangedTag = ({ alert: { isCorrected, isWithdrawn } }: { alert: AlertView }) =>
-  isCorrected ? <Tag>{t(isWithdrawn ? 'urgent.withdrawn' : 'urgent.corrected')}</Tag> : null;
 
 /** "4 min ago", kept current while the page stays open. A date without a time is shown as it is. */
 export function Ago({ when }: { when: When }) {

@@ -16,7 +16,8 @@ import {
   type ChartAlert,
 } from '../../state/worklist.ts';
 import { AcknowledgeButton } from '../alerts/acknowledge-button.tsx';
-import { alertValueText, ChangedTag } from '../alerts/alert-value.tsx';
+import { alertValueText } from '../alerts/alert-value.tsx';
+import { ChangedTag } from '../alerts/changed-tag.tsx';
 import { EpisodeLines } from '../alerts/episode-lines.tsx';
 import { ownTasks } from '../alerts/own-tasks.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
