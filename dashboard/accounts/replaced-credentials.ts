@@ -52,7 +52,10 @@ export function adoptCredentials(
   for (const { lookup, createdAtMs } of unknown) {
     const changes = times.filter((timeMs) => timeMs <= createdAtMs).length;
     notes.noteNumber(storedAfter(lookup), changes);
-    if (codes.filter((code) => code.createdAtMs > createdAtMs - STAGING_MS).length > 1)
+    // The last change stored its codes again when it ended, and they show no further change.
+    const endedMs = changes > 0 && changes === times.length ? Math.max(...times) + STAGING_MS : -Infinity;
+    const fromMs = Math.max(createdAtMs - STAGING_MS, endedMs);
+    if (codes.filter((code) => code.createdAtMs > fromMs).length > 1)
       notes.noteNumber(begunHere(owner, changes), 1);
   }
 }

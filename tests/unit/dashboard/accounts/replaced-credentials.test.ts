@@ -12,7 +12,14 @@ import { WrapStore } from '../../../../dashboard/accounts/wrap-store.ts';
 
 const idOf = (text: string): Uint8Array => sha256(utf8(text));
 
-type Step = 'begins here' | 'replaces' | 'is recovered' | 'is erased' | 'sets it again' | 'upgrade';
+type Step =
+  | 'begins here'
+  | 'replaces'
+  | 'ends here'
+  | 'is recovered'
+  | 'is erased'
+  | 'sets it again'
+  | 'upgrade';
 
 it.each<[Step[], boolean]>([
   [[], false],
@@ -31,6 +38,9 @@ it.each<[Step[], boolean]>([
   [['begins here', 'replaces', 'upgrade'], false],
   [['begins here', 'replaces', 'replaces', 'upgrade'], true],
   [['begins here', 'replaces', 'sets it again', 'upgrade', 'replaces'], true],
+  [['begins here', 'ends here', 'upgrade'], false],
+  [['begins here', 'ends here', 'upgrade', 'replaces'], true],
+  [['begins here', 'ends here', 'begins here', 'upgrade', 'replaces'], false],
 ])('after %j, a passphrase is refused: %s', (steps, isRefused) => {
   const wraps = new WrapStore(':memory:', idOf('decoy'));
   const keyChanges = { count: 0, untilRecovery: 0 };
@@ -52,6 +62,10 @@ it.each<[Step[], boolean]>([
       store('passphrase', 'passphrase');
     },
     replaces: () => (keyChanges.count = changeTimes.push(nowMs)),
+    'ends here'() {
+      take.replaces();
+      take['begins here']();
+    },
     'is recovered': () => (keyChanges.untilRecovery = keyChanges.count = changeTimes.push(nowMs)),
     'is erased': () => (owner.state = 'revoked'),
     'sets it again': () => store('passphrase', 'passphrase'),
