@@ -79,7 +79,7 @@ export const offsetOf = (time: string): ImportTimeZone | undefined =>
 export function dateTime(
   segment: Segment | undefined,
   position: number,
-  { zone, problems }: Pick<SenderContext, 'zone' | 'problems'>,
+  { zone, problems, hasStrictTimes }: Pick<SenderContext, 'zone' | 'problems' | 'hasStrictTimes'>,
 ): string | undefined {
   const text = withoutPunctuation(segment?.field(position).at(1, 1) ?? '');
   // Zeros are a common way to say "no date".
@@ -92,7 +92,8 @@ export function dateTime(
   const writtenMs = Date.parse(`${written}Z`);
   const isReal =
     Number(year) >= 1800 && !Number.isNaN(writtenMs) && new Date(writtenMs).toISOString().startsWith(written);
-  if (!isReal || (offset !== undefined && offsetOf(text) === undefined)) {
+  const isRefused = hasStrictTimes === true && (endsDay || /^\d{15}/.test(text));
+  if (!isReal || isRefused || (offset !== undefined && offsetOf(text) === undefined)) {
     problems.add(`${place} is not a valid time`);
     return undefined;
   }

@@ -39,7 +39,7 @@ const EVENTS = new Map([
  */
 const CLINICAL_SEGMENTS = ['AL1', 'IAM', 'DG1', 'PR1', 'OBX'];
 
-export interface Hl7Settings extends Pick<SenderContext, 'zone' | 'authorities'> {
+export interface Hl7Settings extends Pick<SenderContext, 'zone' | 'authorities' | 'hasStrictTimes'> {
   /** The accepted value of MSH-11: production (the default), training or debugging. */
   readonly processingId?: string | undefined;
   /** Overrides MSH-18. */
@@ -107,11 +107,11 @@ export function parseMessage(bytes: Uint8Array, settings: Hl7Settings): PatientM
   const header = { type, event, sender: `${application} ${facility}`.trim(), controlId: msh.at(10) };
   checkHeader(msh, header, settings);
   if (event === 'A20') return [];
-  const { authorities, localCodes } = settings;
+  const { authorities, localCodes, hasStrictTimes } = settings;
   const habits = habitsOf(localCodes, application, facility);
   // The offset in MSH-7 is the default for the whole message, unless the sender is known to use another zone.
   const zone = resolveTimeZoneInput(habits?.zone ?? '') ?? offsetOf(msh.at(7)) ?? settings.zone;
-  const sender = { application, facility, zone, authorities, localCodes, habits, problems };
+  const sender = { application, facility, zone, authorities, localCodes, habits, hasStrictTimes, problems };
   const obr = body.find(({ name }) => name === 'OBR');
   const sent =
     dateTime(msh, 7, sender) ??

@@ -34,7 +34,8 @@ export function readDemographics(pid: Segment, context: SenderContext): JsonObje
   };
   return {
     name: list(5, humanName) ?? undefined,
-    birthDate: dateTime(pid, 7, { ...context, zone: 0 })?.slice(0, 10),
+    // A birth at 2400 must not move to the next day.
+    birthDate: dateTime(pid, 7, { ...context, zone: 0, hasStrictTimes: true })?.slice(0, 10),
     gender: pid.isNull(8) ? null : lookupOwn(GENDERS, pid.at(8).toUpperCase()),
     address: list(11, address),
     telecom: list(13, contactPoint),

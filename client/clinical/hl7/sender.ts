@@ -16,6 +16,8 @@ export interface SenderContext {
   readonly authorities?: ReadonlyMap<string, string> | undefined;
   readonly localCodes: LocalCodes | undefined;
   readonly habits: SenderHabits | undefined;
+  /** Reads neither the hour 24 nor a fraction without its point, like releases up to 0.10.0. */
+  readonly hasStrictTimes?: boolean | undefined;
   /**
    * Collects the faults that do not cause the message to be rejected. Each names a field and never quotes it.
    */

@@ -10,12 +10,12 @@ import { resolveTimeZoneInput } from '../datatypes/time-zone.ts';
 import { withoutBom } from '../json-bytes.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { applyMessage, originalKey } from '../hl7/apply-message.ts';
-import { reportFormsOf, storedFormsOf } from './earlier-conversions/hl7-originals.ts';
+import { formsWithStrictTimes, reportFormsOf, storedFormsOf } from './earlier-conversions/hl7-originals.ts';
 import { ChartDraft, Hl7Conflict } from '../hl7/chart-draft.ts';
 import { compact, derivedId, instant } from '../hl7/datatypes.ts';
 import { Hl7Error } from '../hl7/hl7-error.ts';
 import { erasureMarkerOf } from '../hl7/message-content.ts';
-import { parseMessage, withoutBlocked, type PatientMessage } from '../hl7/message.ts';
+import { parseMessage, withoutBlocked, type Hl7Settings, type PatientMessage } from '../hl7/message.ts';
 import { isOriginal } from '../codes/hl7-names.ts';
 import { findContinued, findRestricted } from '../hl7/restrictions.ts';
 import { stageOf } from '../hl7/revision.ts';
@@ -42,7 +42,7 @@ export async function* parseHl7File(
   const charset = utf16 !== undefined || file.length < read.length ? 'utf-8' : undefined;
   const localCodes = await answers.loadLocalCodes?.();
   const settings = { zone: resolveTimeZoneInput(answers.zone ?? ''), charset, localCodes };
-  const charts = new FileCharts((await answers.earlier?.charts()) ?? new Map());
+  const charts = new FileCharts((await answers.earlier?.charts()) ?? new Map(), settings);
   for (const item of splitMessages(file)) {
     if ('kind' in item) {
       yield item;
@@ -108,6 +108,7 @@ function* splitMessages(file: Uint8Array): Generator<{ line: number; bytes: Uint
 /** The newest version of everything in the file, for each person in it. */
 class FileCharts {
   readonly #charts: Map<string, Map<string, Resource>>;
+  readonly #settings: Hl7Settings;
   /** The resources that this file has changed, by `Type/id`. */
   readonly #sources = new Map<string, { line: number; recorded: string; subject: string; before: unknown }>();
   /** The number of each subject's resources from earlier files. */
@@ -119,8 +120,9 @@ class FileCharts {
   readonly #originals = new Map<string, readonly StoredForm[]>();
 
   /** @param charts the resources from earlier files, by subject; this file's changes are made in place */
-  constructor(charts: Map<string, Map<string, Resource>>) {
+  constructor(charts: Map<string, Map<string, Resource>>, settings: Hl7Settings) {
     this.#charts = charts;
+    this.#settings = settings;
     this.#earlierCounts = new Map(Array.from(charts, ([subject, { size }]) => [subject, size]));
   }
 
@@ -166,11 +168,14 @@ class FileCharts {
       if (source === undefined || Date.parse(source.recorded) <= Date.parse(recorded))
         this.#sources.set(key, { line, recorded, subject, before });
     }
-    for (const [key, resource] of draft.changes) chart.set(key, resource);
     const forms =
       isNew && original
-        ? storedFormsOf(original, message.orders).concat(erasureMarkerOf(original) ?? [])
+        ? storedFormsOf(original, message.orders).concat(
+            formsWithStrictTimes(message, this.#settings, { subject, chart }),
+            erasureMarkerOf(original) ?? [],
+          )
         : [];
+    for (const [key, resource] of draft.changes) chart.set(key, resource);
     for (const key of [...draft.changes.keys(), ...marked])
       if (key !== subject) this.#originals.set(key, forms);
     if (unconverted.length > 0)

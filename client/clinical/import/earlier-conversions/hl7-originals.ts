@@ -2,10 +2,12 @@ import { utf8 } from '#crypto';
 import { categoryOf } from '../../category.ts';
 import { clinicalMonthOf } from '../../clinical-month.ts';
 import { HL7_ORIGINAL_SYSTEM, isOriginal, originalText } from '../../codes/hl7-names.ts';
-import { CONVERSION } from '../../hl7/apply-message.ts';
+import { applyMessage, CONVERSION, originalKey } from '../../hl7/apply-message.ts';
 import { DAMAGED_FILE_PROBLEM } from '../../hl7/attachments.ts';
-import { keyOf } from '../../hl7/chart-draft.ts';
+import { ChartDraft, Hl7Conflict, keyOf } from '../../hl7/chart-draft.ts';
 import { compact, derivedId } from '../../hl7/datatypes.ts';
+import { Hl7Error } from '../../hl7/hl7-error.ts';
+import { parseMessage, type Hl7Settings, type PatientMessage } from '../../hl7/message.ts';
 import type { Order } from '../../hl7/orders.ts';
 import type { StoredForm } from '../../identity/origin.ts';
 import { at, objectsOf, type Resource } from '../../resource.ts';
@@ -23,6 +25,28 @@ export function storedFormsOf(original: Resource, orders: readonly Order[]): Sto
     .flatMap((form) => [form, ...withMergedSpecimens(form, orders)])
     .flatMap((form) => [form, ...withoutWithdrawal(form)])
     .flatMap((form) => descriptionsOf(form).map((description) => formOf({ ...form, description })));
+}
+
+/** The original that releases up to 0.10.0 made of a message with a time of 2400, or with a fraction that lacks its point. */
+export function formsWithStrictTimes(
+  { original: bytes, problems }: PatientMessage,
+  settings: Hl7Settings,
+  { subject, chart }: { subject: string; chart: ReadonlyMap<string, Resource> },
+): StoredForm[] {
+  if (!/\d{8}24|\d{15}|[T ]24:/.test(new TextDecoder().decode(bytes))) return [];
+  try {
+    const [message] = parseMessage(bytes, { ...settings, hasStrictTimes: true });
+    if (message === undefined || message.problems.length === problems.length) return [];
+    const draft = new ChartDraft(subject, chart);
+    draft.isImport = true;
+    applyMessage(draft, message);
+    const original = draft.get(originalKey(draft, message));
+    return original ? storedFormsOf(original, message.orders) : [];
+  } catch (error) {
+    // Those releases refused it too.
+    if (error instanceof Hl7Error || error instanceof Hl7Conflict) return [];
+    throw error;
+  }
 }
 
 /**

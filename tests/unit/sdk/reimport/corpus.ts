@@ -456,6 +456,18 @@ export const CONVERSIONS: readonly Conversion[] = [
     show: quantity,
     shown: [31],
   },
+  ...[
+    ['collected at 2400', '20240412101500', '202404112400'],
+    ['collected at a time of 16 digits', '20240412101500', '2024041210150012'],
+    ['observed at 2400', 'dL|||||F', 'dL|||||F|||202404112400'],
+  ].map(([name, usual, sent]) => ({
+    name: `an HL7 result that was ${name}`,
+    changedAfter: '0.10.0',
+    file: 'time.hl7',
+    content: resultMessage(['OBX|1|NM|2345-7^Glucose^LN||31|mg/dL|||||F']).replace(usual, sent),
+    show: quantity,
+    shown: [31],
+  })),
 ];
 
 const HL7_FIXTURES = new URL('../../../fixtures/hl7/', import.meta.url);
