@@ -1,5 +1,6 @@
 /** A service keeps a patient until a discharge, a bar or a new home team, and nobody loses one in silence. */
 import { beforeAll, expect, it, vi } from 'vitest';
+import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { ONGOING_URL } from '../../../../client/sdk/teamwork/referrals/read-referrals.ts';
 import { refused, Scene } from '../moves/scene.ts';
@@ -75,6 +76,12 @@ it('renews only what the present home team has referred as ongoing, and the team
     });
     await east.doctor.referrals.accept({ patient, team });
   };
+  const changeOngoing = async (writer, patient, change) => {
+    const chart = writer.chart({ patient });
+    const { entries } = await chart.search({ type: 'ServiceRequest' });
+    const entry = entries.find(({ resource }) => resource.code.text.startsWith('Ongoing'));
+    await chart.update(entry, { ...entry.resource, ...change });
+  };
   const cases = {
     'a later question': async ({ patient }) => {
       await refer(patient);
@@ -103,6 +110,26 @@ it('renews only what the present home team has referred as ongoing, and the team
       await refused('not-permitted', east.doctor.referrals.send({ patient, team, isOngoing: true }));
       await markOngoing(east.doctor, patient);
     },
+    'a request to others, which the team has changed': async ({ patient }) => {
+      await refer(patient, {});
+      await north.doctor.referrals.send({ patient, team: south.team, isOngoing: true });
+      await changeOngoing(east.doctor, patient, { performer: [{ reference: `CareTeam/${toHex(team)}` }] });
+      await east.doctor.referrals.accept({ patient, team });
+    },
+    'a revoked request, which the team has made active again': async ({ patient }) => {
+      await refer(patient);
+      await changeOngoing(north.doctor, patient, { status: 'revoked' });
+      await changeOngoing(east.doctor, patient, { status: 'active' });
+    },
+    'a merge into another record': async (enrolled) => {
+      const twin = await s.enrol('Gretha');
+      await refer(twin.patient);
+      await s.close(north.doctor, north.admin, twin.patient, {
+        reason: 'duplicate',
+        survivor: enrolled.patient,
+      });
+      await north.doctor.cards.merge(twin.patient);
+    },
     'a doctor who has since retired': async ({ patient }) => {
       const doctor = await hire('retiring', north);
       await doctor.referrals.send({ patient, team, isOngoing: true });
@@ -122,7 +149,12 @@ it('renews only what the present home team has referred as ongoing, and the team
   await s.enrol('Somebody');
   const kept = [];
   for (const [name, patient] of patients) if (await isInCare(patient)) kept.push(name);
-  expect(kept).toEqual(['a later question', 'the summary', 'a doctor who has since retired']);
+  expect(kept).toEqual([
+    'a later question',
+    'the summary',
+    'a merge into another record',
+    'a doctor who has since retired',
+  ]);
 
   const lapsed = patients.get('an ordinary referral');
   const row = { kind: 'care-ending', hasEnded: true, person: { name: 'SANDVIK, Greta' } };
@@ -145,4 +177,35 @@ it('does not undo a bar that overtakes the renewal', async () => {
   });
   expect((await north.partner.referrals.renew()).renewed).toEqual([]);
   expect(await north.doctor.carePeriods.of(patient)).toMatchObject({ barred: [east.team], periods: [{}] });
+});
+
+it('asks a team to answer again when care that is not ongoing is opened without a request', async () => {
+  const { patient } = await s.enrol('Vera');
+  await refer(patient, {});
+  s.days(30);
+  await s.north.doctor.carePeriods.open({ patient, team: s.east.team });
+  expect(await rowsOf(s.east.doctor, patient)).toMatchObject([{ kind: 'referral' }]);
+});
+
+it('renews in a started client, before rules version 8 and while the referring doctor is suspended', async () => {
+  s = await Scene.open(7);
+  const { north, east, network } = s;
+  const { patient } = await s.enrol('Wilma');
+  const locum = await hire('locum', north);
+  await locum.referrals.send({ patient, team: east.team, isOngoing: true });
+  await east.doctor.referrals.accept({ patient, team: east.team });
+  await north.admin.people.suspend(locum.keys.id);
+  s.days(61);
+  const { timeMs } = network;
+  const endOf = async () => (await north.doctor.carePeriods.of(patient)).periods.at(-1).untilMs;
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldAdvanceTime: true });
+  const client = network.client(north.partner.keys);
+  try {
+    await client.start();
+    await vi.advanceTimersByTimeAsync(10_000);
+    await expect.poll(endOf).toBeGreaterThan(timeMs + 90 * DAY_MS);
+  } finally {
+    vi.useRealTimers();
+    await client.stop();
+  }
 });
