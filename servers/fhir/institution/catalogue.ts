@@ -23,7 +23,7 @@ import {
   type StoredResource,
 } from '../account/resource-view.ts';
 import { mapReferences } from '../format/exact-json.ts';
-import { groupOf, nameOfGroup, outlineTest, type Outline } from './outline.ts';
+import { groupOf, nameOfGroup, outlineTest, searchedVersions, type Outline } from './outline.ts';
 import { contentTerms, filterTerms, TERMS } from './terms.ts';
 
 /** One resource with all its versions. It may be superseded, and so not served. */
@@ -71,7 +71,7 @@ export function catalogueOf({ height, stored, byKey }: BuiltChart): Catalogue {
 export function entryOf(kept: StoredResource, view: ResourceView | undefined): CatalogueEntry {
   const resource = newestResource(kept);
   const type = resource.resourceType;
-  const versions = kept.versions.map((version) => version.resource);
+  const versions = (view ? searchedVersions(view) : kept.versions).map((version) => version.resource);
   const id = textOf(resource['id']) ?? kept.id;
   const { fullUrl, corrected, correctionOf } = originOf(resource);
   const { record, corrects } = authorshipOf(resource) ?? {};

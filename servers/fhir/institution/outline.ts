@@ -6,6 +6,7 @@
  */
 import { isObject, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import type { ChartView } from '../account/chart-cache.ts';
+import type { ResourceView, StoredResourceVersion } from '../account/resource-view.ts';
 import { dateSpans, parseDateSpan, tokenValues, type TimeSpan } from '../search/element-values.ts';
 import { createMatcher, parameterValues, prefixed } from '../search/matchers.ts';
 import { searchParametersFor, type SearchParameter } from '../search/parameters.ts';
@@ -37,7 +38,7 @@ export function outlineOf(
   earlier: Outline = [],
 ): Outline {
   const groups = new Map(earlier.map((group) => [nameOfGroup(group), group]));
-  for (const { resource, timeMs } of [...byKey.values(), ...erased].flatMap(({ kept }) => kept.versions))
+  for (const { resource, timeMs } of [...byKey.values(), ...erased].flatMap(searchedVersions))
     for (const one of [resource, ...objectsOf(resource['contained'])]) {
       const { type, codes, dates } = groupOf(one);
       const key = nameOfGroup({ type, codes });
@@ -48,6 +49,12 @@ export function outlineOf(
     }
   return [...groups.values()];
 }
+
+/** A patient's correction is served as unconfirmed, whatever it says. Other resources are served with their stored codes. */
+export const searchedVersions = ({ kept, corrects, link }: ResourceView): readonly StoredResourceVersion[] =>
+  corrects === undefined
+    ? kept.versions
+    : kept.versions.map((version) => ({ ...version, resource: link(version.resource) }));
 
 export const nameOfGroup = ({ type, codes }: Pick<OutlineGroup, 'type' | 'codes'>): string =>
   JSON.stringify([type, codes]);

@@ -184,6 +184,26 @@ it('opens only what a search finds, and what a write refers to', async () => {
   await openedBy(() => server.call('DELETE', 'Observation/long'));
 });
 
+it("finds a patient's correction by the status with which it is served", async () => {
+  const { consultant, ward } = hospital;
+  const maria = await hospital.join('maria', 'patient', 0);
+  const patient = maria.keys.id;
+  await maria.carePeriods.open({ patient, team: ward });
+  const system = 'http://terminology.hl7.org/CodeSystem/allergyintolerance-verification';
+  const allergy = {
+    resourceType: 'AllergyIntolerance',
+    code: { text: 'Latex' },
+    verificationStatus: { coding: [{ system, code: 'confirmed' }] },
+  };
+  const { recordId } = await consultant.chart({ patient }).create(allergy);
+  await maria.chart().update(recordId, { ...allergy, code: { text: 'Rubber' } });
+  for (const search of [`patient=${toHex(patient)}&`, '']) {
+    const address = `AllergyIntolerance?${search}verification-status=unconfirmed`;
+    const [found] = await on('part', () => server.get(address));
+    expect(responseResources(found), address).toMatchObject([{ code: { text: 'Rubber' } }]);
+  }
+});
+
 it('still knows the latest writes to a chart after a restart', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'phr-chart-parts-'));
   const start = (): ReturnType<Hospital['start']> => hospital.start(join(directory, 'index.sqlite'));
