@@ -24,7 +24,17 @@ export type Outcome = readonly [Reading, HoldReason | null];
 export function dueEntries(inbox: Inbox): InboxEntry[] {
   const due = inbox.due(ROUND_MESSAGES_MAX);
   const urgent = due.length > WRITING_MESSAGES_MAX ? inbox.urgentDue(ROUND_MESSAGES_MAX) : [];
-  return withinRound(urgent.length > 0 ? urgent : due).toSorted((a, b) => a.id - b.id);
+  const round = urgent.length > 0 ? urgent : [...urgentRetries(inbox, due), ...due];
+  return withinRound(round).toSorted((a, b) => a.id - b.id);
+}
+
+/** The held urgent messages that a backlog would keep from their next attempt. They are retried too often to get a round of their own. */
+function urgentRetries(inbox: Inbox, due: readonly InboxEntry[]): InboxEntry[] {
+  return inbox
+    .heldUrgent()
+    .filter(({ id, dueMs }) => dueMs <= Date.now() && !due.some((one) => one.id === id))
+    .toSorted((a, b) => a.dueMs - b.dueMs)
+    .slice(0, WRITING_MESSAGES_MAX);
 }
 
 /** Whether the next round should follow at once, instead of waiting to gather more messages. */

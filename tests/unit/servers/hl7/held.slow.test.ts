@@ -391,3 +391,19 @@ it('loses only the message whose page is damaged, shows it as held, and discards
   await deliver(result(pid('Ann'), '4.1'));
   expect([await told(hospital.consultant), feed.counts.filed]).toEqual(['current 0/0, complete', 2]);
 });
+
+it('files a held urgent result ahead of a backlog, once its patient is enrolled', async () => {
+  const { consultant, ward } = hospital;
+  const enrol = (given: string) => {
+    const profile = { family: 'Lind', given, birthDate: '2020-02-02', number: given };
+    return consultant.cards.enrol({ profile, team: ward, stay: true, emergency: false });
+  };
+  await deliver(result(pid('Bea'), '7.4', segment('PV1', { 2: 'I', 3: 'ICU' })));
+  expect(init.inbox.counts()).toMatchObject({ held: 1, urgent: 1 });
+  for (let i = 0; i < 300; i += 1) receive(result(pid('Zed', { 5: 'Holm^Zed', 7: '19500101' }), '4.1'));
+  const { patient } = await enrol('Bea');
+  await feed.fileDue();
+  expect(init.inbox.counts()).toMatchObject({ queued: 44, held: 0 });
+  const { items } = await consultant.worklist.list({ patient, kinds: ['urgent-value'] });
+  expect(items).toMatchObject([{ resource: { valueQuantity: { value: 7.4 } } }]);
+});
