@@ -123,10 +123,10 @@ function resourceOf(type: string, most: AccessScopes): object {
     updateCreate: most.allows(type, 'u') && most.allows(type, 'c'),
     ...(most.allows(type, 's')
       ? {
-          conditionalCreate: true,
-          conditionalRead: 'not-match',
-          conditionalUpdate: true,
-          conditionalDelete: 'single',
+          conditionalCreate: most.allows(type, 'c'),
+          conditionalRead: type === 'Patient' ? 'not-supported' : 'not-match',
+          conditionalUpdate: most.allows(type, 'u'),
+          conditionalDelete: most.allows(type, 'd') ? 'single' : 'not-supported',
         }
       : {}),
     referencePolicy: ['literal', 'logical', 'resolves', 'local'],

@@ -71,7 +71,8 @@ export async function read(
   await disclose(records, { sent: [view] });
   const { resource } = underId(view, id);
   if (wantsRawBinary(request, type)) return rawBinaryResponse(resource);
-  return request.header('if-none-match') === etagOf(resource)
+  // A Patient is completed from other entries, and so can change without a new version.
+  return type !== 'Patient' && request.header('if-none-match') === etagOf(resource)
     ? { status: 304, headers: { etag: etagOf(resource) } }
     : resourceResponse(resource);
 }
@@ -162,6 +163,11 @@ export async function search(
   if (first === undefined) throw fhirError(403, 'forbidden', 'this token may not search any type');
   const query = {
     ...first,
+    includes: [
+      ...new Map(
+        queries.flatMap(({ includes }) => includes).map((one) => [JSON.stringify(one), one]),
+      ).values(),
+    ],
     ignored: [...new Set(queries.flatMap(({ ignored }) => ignored))],
     applied: queries.flatMap(({ applied }) => applied),
   };

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { FhirError } from '#servers/fhir';
+import { AccessScopes, FhirError } from '#servers/fhir';
+import { capabilityStatement } from '../../../../servers/fhir/handlers/capability-statement.ts';
 import {
   createRouterCaller,
   createTestRouter,
@@ -151,6 +152,8 @@ describe('a record behind the FHIR server', () => {
       body: { id, meta: { versionId: '1' } },
     });
     expect(await get(`Observation/${id}`, { 'if-none-match': 'W/"1"' })).toMatchObject({ status: 304 });
+    const patient = await get(`Patient/${fixture.patient}`, { 'if-none-match': 'W/"1"' });
+    expect(patient).toMatchObject({ status: 200, headers: { etag: 'W/"1"' } });
     expect((await get(`Observation/${id}/_history`)).body).toMatchObject({ type: 'history', total: 1 });
     expect((await get(`Observation/${id}/_history/1`)).body).toEqual(one.body);
     const all = await get('Observation/_history?_count=2');
@@ -315,6 +318,19 @@ describe('a record behind the FHIR server', () => {
       expect((await get(`${type}?${asked.join('&')}`)).body).toMatchObject({ total: 0 });
     }
   });
+
+  it('declares no conditional writes if it only reads', () => {
+    const init = { most: new AccessScopes('system/*.rs'), startedMs: 0, version: '1', isSignedIn: true };
+    expect(JSON.stringify(capabilityStatement('', init))).not.toMatch(/"conditional\w+":(?:true|"single")/);
+  });
+
+  it.each(['Condition,Observation', 'Observation,Condition'])(
+    'includes all that %s refer to',
+    async (types) => {
+      const found = responseResources(await get(`?_type=${types}&_include=*`));
+      expect(found.map(({ resourceType }) => resourceType)).toContain('Encounter');
+    },
+  );
 
   /** Compares with the responses of `@medplum/fhir-router` for the same resources. */
   it('interprets parameters as other servers do', async () => {
