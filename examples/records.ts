@@ -1,6 +1,6 @@
 /**
  * An app that writes a measurement into its user's record and reads her measurements back.
- * Run: `node records.ts <node> <genesis file> <account> <passphrase file> [members]`; below Node 24, name it `records.mjs`.
+ * Run: `node records.ts <node> <genesis file> <account> <passphrase file> [members]`.
  */
 import { readFileSync } from 'node:fs';
 import { connect } from 'phr-mesh';

@@ -157,13 +157,11 @@ export function salvageAccounts(from: string, to: string): number {
         } catch (error) {
           // Skip a row that violates a constraint: one that has no checksum may contain a value of the wrong
           // type.
-          if (
-            !(
-              error instanceof Error &&
-              'errcode' in error &&
-              (Number(error.errcode) & 0xff) === SQLITE_CONSTRAINT
-            )
-          )
+          if (!(
+            error instanceof Error &&
+            'errcode' in error &&
+            (Number(error.errcode) & 0xff) === SQLITE_CONSTRAINT
+          ))
             throw error;
         }
       }

@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - name: Build the package and its bill of materials
         run: npm ci
       - uses: anchore/scan-action@v7

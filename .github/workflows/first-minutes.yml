@@ -1,4 +1,4 @@
-# Runs the README's commands on three systems, with the npm that comes with each Node, and the manual's for containers.
+# Runs the README's commands on three systems, and the manual's for containers.
 name: first minutes
 on: [push, pull_request, workflow_dispatch]
 permissions:
@@ -12,7 +12,6 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        node: [20, 24]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     defaults:
@@ -25,7 +24,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       - run: npm ci && npm run demo
       - name: Start the sample clinic, and stop it from another process
         shell: bash
@@ -45,7 +44,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - name: Mount stand-ins for the backup disk and the removable drive
         run: |

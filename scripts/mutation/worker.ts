@@ -1,7 +1,7 @@
 /** The worker process that runs the tests, judging its assigned mutants one at a time. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { measureBaseline, type FileBaseline } from './baseline.ts';
 import { Judge } from './judge.ts';
 import { installHooks } from './module-hooks.ts';

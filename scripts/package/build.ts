@@ -58,8 +58,7 @@ async function writePackage(): Promise<void> {
   });
   for (const name of readdirSync(FHIR_FIXTURES).filter((file) => file !== 'hl7'))
     cpSync(join(FHIR_FIXTURES, name), join(STAGED, 'tests/fixtures/fhir', name));
-  for (const name of ['phr.cjs', 'supported-runtime.cjs'])
-    cpSync(join(import.meta.dirname, name), join(STAGED, 'node', name));
+  cpSync(join(import.meta.dirname, 'phr.cjs'), join(STAGED, 'node/phr.cjs'));
 }
 
 async function replacePackage(): Promise<void> {

@@ -47,7 +47,6 @@ const sharePdfLibrary = (outputFolder: string) => ({
       ? { id: `./${relative(outputFolder, 'client/pdf-library.js').replaceAll(sep, '/')}`, external: true }
       : null,
 });
-/** The polyfills for the SDK. The program ships with its own Node, but the SDK runs on the user's version. */
 const POLYFILLS_FILE = fileURLToPath(new URL('polyfills.ts', import.meta.url));
 export const POLYFILLS: Record<string, [string, string]> = {
   'Map.groupBy': [POLYFILLS_FILE, 'groupBy'],
@@ -152,8 +151,8 @@ export async function bundle(
       entry === TESTING_ENTRY && [SHARE_ERROR_CLASS, shareSdk('#client')],
       entry === NODE_ENTRY && shareSdk('#node/api'),
     ],
-    ...((platform === 'browser' || isPartOfSdk) && { transform: { inject: POLYFILLS } }),
-    // These entries use small parts of the server, whose other imports, such as `node:sqlite`, Node 20 lacks.
+    ...(platform === 'browser' && { transform: { inject: POLYFILLS } }),
+    // These entries use small parts of the server, and need none of its other imports.
     ...(isPartOfSdk && { treeshake: { moduleSideEffects: false } }),
     logLevel: 'silent',
   });

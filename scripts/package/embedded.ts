@@ -25,7 +25,7 @@ const libsodium = (version: string, host: string, description: string): Embedded
 
 export const EMBEDDED_COMPONENTS: readonly Embedded[] = [
   libsodium('1.0.22', 'libsodium-sumo@0.8.4', 'Compiled to WebAssembly in libsodium-sumo'),
-  libsodium('1.0.21', 'sodium-native@5.2.0', 'Compiled into the native addon of sodium-native'),
+  libsodium('1.0.22', 'sodium-native@5.3.0', 'Compiled into the native addon of sodium-native'),
   {
     name: 'Emscripten runtime',
     licence: 'MIT',
@@ -68,7 +68,7 @@ export const EMBEDDED_COMPONENTS: readonly Embedded[] = [
     version: '6.5.438',
     purl: 'pkg:npm/pdfjs-dist@6.5.438',
     licence: 'Apache-2.0',
-    host: 'unpdf@3.1.0',
+    host: 'unpdf@3.1.1',
     description: 'Bundled into unpdf',
     notice: 'Copyright Mozilla Foundation',
   },

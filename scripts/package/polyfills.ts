@@ -1,7 +1,4 @@
-/**
- * Polyfills for features that the sources use and Node 20 lacks. Other people's programs run the SDK on their
- * own version of Node.
- */
+/** Polyfills for features that the sources use and older browsers lack. */
 
 export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T, index: number) => K): Map<K, T[]> {
   const groups = new Map<K, T[]>();

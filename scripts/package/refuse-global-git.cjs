@@ -1,7 +1,6 @@
 'use strict';
 // Preloaded by `prepare`. With `npm install -g <git address>`, npm passes -g on to the inner install that should fetch
-// the build tools (npm/cli#8440), and then reports success without installing a program. This check runs before
-// scripts/runtime.cjs, which would otherwise blame the version of Node.
+// the build tools (npm/cli#8440), and then reports success without installing a program.
 const fs = require('fs');
 const path = require('path');
 

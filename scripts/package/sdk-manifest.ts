@@ -1,6 +1,6 @@
 /**
  * The manifest in `lib/`, which makes that folder a package of its own: `npm pack ./lib` gives the SDK without the
- * server, the pages and Node. Inside `phr-mesh`, it supplies the version and the aliases that the declarations use.
+ * server and the pages. Inside `phr-mesh`, it supplies the version and the aliases that the declarations use.
  */
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

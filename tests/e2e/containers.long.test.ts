@@ -71,7 +71,7 @@ beforeAll(async () => {
   if (whySkipped !== undefined) return;
   const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-containers-'));
   cleanup.defer(() => rmSync(scratch, { recursive: true, force: true }));
-  const builder = new UserShell('current');
+  const builder = new UserShell();
   cleanup.defer(() => builder.remove());
   await builder.packCheckout();
   north = new ComposeHost(await buildImage(builder, join(scratch, 'image')), join(scratch, 'host'));

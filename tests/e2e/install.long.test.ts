@@ -9,7 +9,7 @@ import { launchChromium } from './dashboard/support/chromium.ts';
 import { expectDemoPassed, installCommands, ROOT, UserShell } from './support/installed-package.ts';
 
 /** The documented install commands, run as written except for the git address. */
-const repository = new UserShell('current');
+const repository = new UserShell();
 const address = `git+file://${repository.folder}`;
 const commandsOf = (document: string) =>
   installCommands(document).map((line) => line.replace('<git address>', address));
@@ -23,15 +23,15 @@ beforeAll(async () => {
 });
 afterAll(() => repository.remove());
 
-function openShell(node: 'system' | 'current') {
-  const shell = new UserShell(node);
+function openShell() {
+  const shell = new UserShell();
   onTestFinished(() => shell.remove());
   return shell;
 }
 
-describe.each(['system', 'current'] as const)('on the %s Node', (node) => {
+describe('installing the program', () => {
   it("the README's steps install a phr from a git URL that runs the demo", async () => {
-    const shell = openShell(node);
+    const shell = openShell();
     let output = '';
     for (const command of commandsOf('README.md')) output = await shell.run(command);
     expect(await shell.run('command -v phr')).toBe(`${shell.prefix}/bin/phr\n`);
@@ -39,13 +39,13 @@ describe.each(['system', 'current'] as const)('on the %s Node', (node) => {
   });
 
   it("the README's steps install a phr from a packed file that runs the demo", async () => {
-    const shell = openShell(node);
+    const shell = openShell();
     await shell.packCheckout();
     expectDemoPassed(await shell.run(commandsOf('README.md').slice(1).join(' && ')));
   });
 
   it('a global install from a git URL fails with instructions that fix the problem', async () => {
-    const shell = openShell(node);
+    const shell = openShell();
     const failed = shell.run(`npm install -g --allow-git=root ${address}`);
     const [pack = '', install = ''] = installCommands('README.md');
     await expect(failed).rejects.toThrow(pack);
@@ -60,7 +60,7 @@ describe.each(['system', 'current'] as const)('on the %s Node', (node) => {
 it.each(['a packed file', 'a git URL'])(
   'the tutorial works as written, with a phr from %s',
   async (source) => {
-    const shell = openShell('system');
+    const shell = openShell();
     const [pack = '', install = ''] = commandsOf('README.md');
     await (source === 'a git URL' ? shell.run(pack) : shell.packCheckout());
     await shell.run(install);
@@ -98,7 +98,7 @@ it('INSTALL.md uses the same install commands as the README', () => {
 });
 
 it("SDK.md's steps create a project from a git URL that imports the SDK, and keeps its own Node", async () => {
-  const shell = openShell('system');
+  const shell = openShell();
   for (const command of commandsOf('docs/SDK.md')) await shell.run(command);
   const manifest = { name: 'app', private: true, type: 'module', scripts: { which: 'command -v node' } };
   writeFileSync(join(shell.folder, 'package.json'), JSON.stringify(manifest));

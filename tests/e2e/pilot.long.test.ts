@@ -137,7 +137,7 @@ async function register(name: string, role: 'patient' | 'doctor' | 'staff', at: 
 }
 
 beforeAll(async () => {
-  const builder = new UserShell('current');
+  const builder = new UserShell();
   await builder.packCheckout();
   const [packed] = readdirSync(builder.folder);
   const registry = (await builder.run('npm config get registry')).trim();

@@ -121,7 +121,7 @@ async function unitFindings(): Promise<{ state: string; mend?: string }[]> {
 
 /** Packs the checkout, and fills a cache from which npm can install it without a network. */
 async function packWithCache(cache: string): Promise<{ packed: string; npmrc: string; npm: string }> {
-  const builder = new UserShell('current');
+  const builder = new UserShell();
   cleanup.defer(() => builder.remove());
   await builder.packCheckout();
   const packed = join(builder.folder, readdirSync(builder.folder)[0]!);

@@ -21,7 +21,7 @@ describe('the installed dependencies', () => {
   });
 
   it('lists the same dependencies in package.json and in the lock file', () => {
-    const groups = ['dependencies', 'devDependencies', 'optionalDependencies'] as const;
+    const groups = ['dependencies', 'devDependencies'] as const;
     const manifest = json('package.json') as Record<string, unknown>;
     const locked = (json('package-lock.json') as { packages: Record<string, Record<string, unknown>> })
       .packages[''];
@@ -29,8 +29,8 @@ describe('the installed dependencies', () => {
   });
 
   it('lists each dependency only once', () => {
-    const { dependencies, devDependencies, optionalDependencies } = json('package.json');
-    const names = [dependencies, devDependencies, optionalDependencies].flatMap(Object.keys);
+    const { dependencies, devDependencies } = json('package.json');
+    const names = [dependencies, devDependencies].flatMap(Object.keys);
     expect(names.filter((name, i) => names.indexOf(name) !== i)).toEqual([]);
   });
 

@@ -74,7 +74,7 @@ const form = (part: object) => ({ ...EMPTY_OBSERVATIONS, ...part });
 
 it.each(UNITS)(
   'stores, screens and reads back %s in %s',
-  (field, unit, places, [min, max], [low, high], toMetric) => {
+  async (field, unit, places, [min, max], [low, high], toMetric) => {
     const { sign } = MANUAL_MEASURES.find((one) => one.field === field)!;
     const units = UNITS.filter(([name]) => name === field).map((row) => ucumOf(row[1]));
     const scale = 10 ** places;
@@ -84,7 +84,7 @@ it.each(UNITS)(
       fc.constantFrom(...edges.filter((one) => one >= min * scale && one <= max * scale)),
     );
     const ways = fc.constantFrom('typed', 'selected', 'remembered');
-    fc.assert(
+    await fc.assert(
       fc.property(
         numbers,
         ways,

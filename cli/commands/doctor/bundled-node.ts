@@ -1,24 +1,25 @@
-/** Finds installed units that run the Node.js that npm installs with the package. Its makers do not publish that copy. */
+/** Finds installed units that name the Node.js that came with the packages up to 0.10.0. An update removes it. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesBundledNode } from '../setup/unit-file.ts';
 import type { Diagnostic } from './diagnostic.ts';
+
+const BUNDLED_NODE = /\/node_modules\/(?:node-linux-\w+\/bin|\.bin)\/node(?![^\s"])/;
 
 /** Covers every service of ours in `directory`, whoever wrote it and whatever its name. */
 export function diagnoseBundledNode(directory: string): Diagnostic[] {
   const names = namesIn(directory, '.service').filter((name) =>
     commandsOf(join(directory, name)).some(
-      (command) => namesBundledNode(command) && `${name} ${command}`.includes('phr'),
+      (command) => BUNDLED_NODE.test(command) && `${name} ${command}`.includes('phr'),
     ),
   );
   if (names.length === 0) return [];
   return [
     {
       part: 'units',
-      state: 'warning',
-      text: `started with a third party's copy of Node.js, which came with the package: ${names.join(', ')}`,
-      safe: 'The services keep running, but that copy can read their keys.',
-      mend: 'Install your own Node.js 24 and renew the units, as "Update Node.js" in OPERATING.md describes.',
+      state: 'failed',
+      text: `started with a third party's copy of Node.js, which the package no longer has: ${names.join(', ')}`,
+      safe: 'A running service keeps running, but cannot start again.',
+      mend: 'Install Node.js 26 and renew the units, as "Update Node.js" in OPERATING.md describes.',
     },
   ];
 }

@@ -13,7 +13,6 @@ import { namedFiles } from '../backup/key.ts';
 import { nginxSite } from './nginx-site.ts';
 import { PROMETHEUS_CONFIG, prometheusConfig } from './prometheus.ts';
 import { PRIVILEGED_PORT_MAX, systemdUnits, type Program } from './systemd-units.ts';
-import { namesBundledNode } from './unit-file.ts';
 
 export const NGINX_SITE = 'phr-nginx.conf';
 
@@ -66,22 +65,15 @@ export function writeServiceFiles(
   directory: string,
   files: Readonly<Record<string, string>>,
 ): void {
-  let isOnBundledNode = false;
   for (const [name, text] of Object.entries(files)) {
     const file = join(directory, name);
     if (!existsSync(file)) {
       writeFileSync(file, text, { flag: 'wx' });
       matchOwner(file, directory);
       io.out(`${file}\n`);
-      isOnBundledNode ||= namesBundledNode(text);
     } else if (readFileSync(file, 'utf8') !== text)
       io.out(
         `${file} was kept, but differs from what this command writes; to renew it, move it away first\n`,
       );
   }
-  if (isOnBundledNode)
-    io.out(
-      'Warning: these units would run a third party\'s copy of Node.js, which came with the package. For a real server, see "Update Node.js" in OPERATING.md.\n',
-      'yellow',
-    );
 }

@@ -29,7 +29,3 @@ export function backupDiskOf(unit: Unit): string | undefined {
   const named = valueOf(unit, '--backup');
   return named !== undefined && unit.words.includes('follow') ? dirname(named) : named;
 }
-
-/** Whether a command names the third party's Node.js that npm installs with the package, or npm's link to it. */
-export const namesBundledNode = (command: string): boolean =>
-  /\/node_modules\/(?:node-linux-\w+\/bin|\.bin)\/node(?![^\s"])/.test(command);

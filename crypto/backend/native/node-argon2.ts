@@ -1,4 +1,3 @@
-// A named import of `argon2` would stop this module from loading on Node 20.
 import crypto from 'node:crypto';
 import { promisify } from 'node:util';
 import type { Argon2id } from '../backend.ts';

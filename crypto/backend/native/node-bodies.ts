@@ -23,7 +23,7 @@ function openChunk(key: KeyObject, sealed: Uint8Array, index: number, isLast: bo
  */
 export const nodeBodies: Bodies = {
   chunkCipher(dek): ChunkCipher {
-    // Node 24 sets up a cipher about four times faster from a key object than from bytes.
+    // Node sets up a cipher about four times faster from a key object than from bytes.
     const key = createSecretKey(dek);
     return {
       seal(chunk, index, isLast, sealed = new Uint8Array(chunk.length + TAG_BYTES)) {

@@ -45,7 +45,7 @@ process.on('message', (request: ActorRequest) => {
     (result) =>
       send(
         { kind: 'result', id: request.id, result },
-        () => request.command === 'end' && process.disconnect(),
+        () => request.command === 'end' && process.disconnect?.(),
       ),
     (error: unknown) => {
       // The stack trace goes to this process's own log; the parent gets only codes.

@@ -23,17 +23,15 @@ export class UserShell {
   readonly folder = join(this.#home, 'work');
   readonly prefix = join(this.#home, 'prefix');
 
-  /** @param node `system` is the Node of the machine, which may be 20; `current` is the Node 24 that runs the tests */
-  constructor(node: 'system' | 'current') {
+  constructor() {
     const bin = join(this.#home, 'bin');
     for (const folder of [bin, this.folder, join(this.prefix, 'lib')]) mkdirSync(folder, { recursive: true });
-    if (node === 'current') symlinkSync(process.execPath, join(bin, 'node'));
+    symlinkSync(process.execPath, join(bin, 'node'));
     const path = (process.env['PATH'] ?? '')
       .split(delimiter)
       .filter((folder) => !folder.includes('node_modules'));
     const inherited = Object.entries(process.env).filter(
-      ([name]) =>
-        !/^(?:npm_config_(?:prefix|loglevel)|NODE_ENV|PHR_RUNTIME_TRIED|PHR_DEVNET_\w+)$/i.test(name),
+      ([name]) => !/^(?:npm_config_(?:prefix|loglevel)|NODE_ENV|PHR_DEVNET_\w+)$/i.test(name),
     );
     this.#env = {
       ...Object.fromEntries(inherited),
@@ -76,10 +74,9 @@ export function expectDemoPassed(output: string): void {
 
 /** Packs the checkout and installs it as the dependency of a new project. Returns the project's folder. */
 export async function installPackage(): Promise<string> {
-  const shell = new UserShell('current');
+  const shell = new UserShell();
   writeFileSync(join(shell.folder, 'package.json'), '{ "name": "app", "private": true, "type": "module" }\n');
   await shell.packCheckout();
-  // Node 24 is already installed, so skip the optional bundled one.
-  await shell.run('npm install --omit=optional ./phr-mesh-*.tgz');
+  await shell.run('npm install ./phr-mesh-*.tgz');
   return shell.folder;
 }

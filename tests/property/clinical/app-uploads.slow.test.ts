@@ -76,8 +76,8 @@ async function throughImporter(body: Uint8Array): Promise<unknown[]> {
   );
 }
 
-it('a damaged entry costs no other reading at the gateway', () => {
-  fc.assert(
+it('a damaged entry costs no other reading at the gateway', async () => {
+  await fc.assert(
     fc.property(uploads, (body) => {
       expect(throughGateway(body)).toContain(2.5);
     }),
@@ -86,7 +86,7 @@ it('a damaged entry costs no other reading at the gateway', () => {
 });
 
 it('a damaged entry costs no other reading in an import', async () => {
-  const property = fc.asyncProperty(uploads, async (body) => {
+  const property = fc.property(uploads, async (body) => {
     fc.pre(/^(?:\[?\{)/.test(new TextDecoder().decode(body)));
     expect(await throughImporter(body)).toContainEqual(expect.objectContaining({ value: 2.5 }));
   });
@@ -94,7 +94,7 @@ it('a damaged entry costs no other reading in an import', async () => {
 });
 
 it('changed bytes are read, or refused with a code', async () => {
-  const property = fc.asyncProperty(uploads, fc.nat(), fc.nat(255), async (body, at, byte) => {
+  const property = fc.property(uploads, fc.nat(), fc.nat(255), async (body, at, byte) => {
     for (const read of [throughGateway, throughImporter]) {
       const outcome = await Promise.try(() => read(body.with(at % body.length, byte))).catch(
         (error: unknown) => error,

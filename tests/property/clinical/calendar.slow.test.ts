@@ -105,8 +105,8 @@ it("keeps today's course and holds back tomorrow's drug on a Los Angeles evening
   ]);
 });
 
-test("entries begin and end, and patients age, at the reader's midnight", () => {
-  fc.assert(
+test("entries begin and end, and patients age, at the reader's midnight", async () => {
+  await fc.assert(
     fc.property(moments, fc.constantFrom(...ZONES), fc.integer({ min: -1, max: 1 }), (nowMs, zone, days) => {
       vi.stubEnv('TZ', zone);
       const day = dayAfter(dayIn(zone, nowMs), days);
@@ -177,8 +177,8 @@ function derive({ nowMs, patient, entries }: Chart) {
   };
 }
 
-test("filing, alerts, checkpoints and summaries are the same in every writer's zone", () => {
-  fc.assert(
+test("filing, alerts, checkpoints and summaries are the same in every writer's zone", async () => {
+  await fc.assert(
     fc.property(charts, fc.constantFrom(...ZONES), (chart, zone) => {
       expect(inZone(zone, () => derive(chart))).toEqual(inZone('UTC', () => derive(chart)));
     }),
@@ -186,8 +186,8 @@ test("filing, alerts, checkpoints and summaries are the same in every writer's z
   );
 });
 
-test('a checkpoint and a summary keep every entry that is current for a reader in any zone', () => {
-  fc.assert(
+test('a checkpoint and a summary keep every entry that is current for a reader in any zone', async () => {
+  await fc.assert(
     fc.property(charts, (chart) => {
       const { checkpoint, summary } = inZone('Pacific/Kiritimati', () => derive(chart));
       const summarised = (JSON.parse(summary) as { entry: { resource: Resource }[] }).entry.map(

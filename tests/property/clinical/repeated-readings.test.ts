@@ -26,9 +26,9 @@ function record(
 const readingsIn = (records: readonly { resource: unknown }[]): Set<string> =>
   new Set(records.flatMap(({ resource }) => [...deviceReadingsOf(resource)]));
 
-it('hides no reading, keeps no record that adds none, and chooses the same in any order', () => {
+it('hides no reading, keeps no record that adds none, and chooses the same in any order', async () => {
   const minutes = fc.uniqueArray(fc.nat(9), { minLength: 1, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(minutes, { maxLength: 7 }), (lists) => {
       const records = lists.map((list, i) => record(list, i));
       const repeated = findRepeatedReadings(records);

@@ -61,9 +61,9 @@ const ROUTINE = new Set([
   '55423-8',
 ]);
 
-test('every result in a trend is either screened or marked as not checked', () => {
+test('every result in a trend is either screened or marked as not checked', async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(
       cases,
       ({ test: [code, usualUnit], otherUnit, value, comparator, isText, more, birthDate }) => {

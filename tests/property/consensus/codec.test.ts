@@ -75,8 +75,8 @@ const anyMessage: fc.Arbitrary<UnverifiedMessage<BlockBody>> = fc.oneof(
     .map(([vote, block, prepares]) => ({ kind: 'round-change' as const, vote, block, prepares })),
 );
 
-test('messages, journal records and evidence survive an encoding round trip', () => {
-  fc.assert(
+test('messages, journal records and evidence survive an encoding round trip', async () => {
+  await fc.assert(
     fc.property(anyMessage, anyVote('commit'), (message, vote) => {
       expect(decodeMessage(encodeMessage(message))).toEqual(message);
       const record = { kind: 'cast' as const, message: message as Message<BlockBody> };
@@ -88,8 +88,8 @@ test('messages, journal records and evidence survive an encoding round trip', ()
   );
 });
 
-test('flipping a byte yields either a different message or a decoding error', () => {
-  fc.assert(
+test('flipping a byte yields either a different message or a decoding error', async () => {
+  await fc.assert(
     fc.property(anyMessage, fc.nat(), fc.integer({ min: 1, max: 255 }), (message, at, flip) => {
       const bytes = encodeMessage(message).slice();
       const position = at % bytes.length;
@@ -108,8 +108,8 @@ test('flipping a byte yields either a different message or a decoding error', ()
   );
 });
 
-test('decoding random bytes fails with an error code', () => {
-  fc.assert(
+test('decoding random bytes fails with an error code', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       for (const decode of [decodeMessage, decodeRecord, decodeEvidence]) {
         try {
@@ -123,9 +123,9 @@ test('decoding random bytes fails with an error code', () => {
   );
 });
 
-test('a signature covers every field of the vote, and the chain id', () => {
+test('a signature covers every field of the vote, and the chain id', async () => {
   const [chain, otherChain] = [sha256(new Uint8Array([1])), sha256(new Uint8Array([2]))];
-  fc.assert(
+  await fc.assert(
     fc.property(anyVote('commit'), hash32, (vote, hash) => {
       const variants = [
         signedBytesOf(chain, vote),

@@ -26,8 +26,8 @@ function same(run: (backend: typeof nobleBackend) => unknown): void {
 }
 
 describe('agreement between the noble and libsodium backends', () => {
-  it('multiply and multiplyBase return the same results on both backends', () => {
-    fc.assert(
+  it('multiply and multiplyBase return the same results on both backends', async () => {
+    await fc.assert(
       fc.property(scalar, scalar, (p, s) => {
         const point = nobleBackend.group.multiplyBase(scalarToBytes(p));
         same(({ group }) => group.multiplyBase(scalarToBytes(p)));
@@ -37,9 +37,9 @@ describe('agreement between the noble and libsodium backends', () => {
     );
   });
 
-  it('both backends compute the same sums for any integer coefficients, including sums that equal the identity', () => {
+  it('both backends compute the same sums for any integer coefficients, including sums that equal the identity', async () => {
     const term = fc.record({ coefficient, point: fc.oneof(fc.constant(1n), scalar) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(term, { maxLength: 4 }), (terms) => {
         const points = terms.map(({ coefficient: c, point }) => ({
           coefficient: c,
@@ -58,9 +58,9 @@ describe('agreement between the noble and libsodium backends', () => {
     );
   });
 
-  it('both backends accept the same byte strings as group elements and scalars', () => {
+  it('both backends accept the same byte strings as group elements and scalars', async () => {
     const anyBytes = fc.oneof(bytes(32), fc.uint8Array({ maxLength: 40 }));
-    fc.assert(
+    await fc.assert(
       fc.property(anyBytes, anyBytes, (point, s) => {
         same(({ group }) => group.isElement(point));
         same(({ group }) => group.multiplyBase(s));
@@ -71,8 +71,8 @@ describe('agreement between the noble and libsodium backends', () => {
     );
   });
 
-  it('both backends produce the same signatures, and give the same verdict when any bit is flipped', () => {
-    fc.assert(
+  it('both backends produce the same signatures, and give the same verdict when any bit is flipped', async () => {
+    await fc.assert(
       fc.property(
         bytes(32),
         fc.uint8Array({ maxLength: 100 }),
@@ -101,8 +101,8 @@ describe('agreement between the noble and libsodium backends', () => {
     expect(() => nativeBackend.signatures.sign(seed, seed.subarray(1))).toThrow(/32 bytes/);
   });
 
-  it('both backends give the same verdict on arbitrary bytes as a signature and key', () => {
-    fc.assert(
+  it('both backends give the same verdict on arbitrary bytes as a signature and key', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 70 }), bytes(64), bytes(32), (odd, signature, key) => {
         same(({ signatures }) => signatures.verify(signature, odd, key));
         same(({ signatures }) => signatures.verify(odd, signature, key));

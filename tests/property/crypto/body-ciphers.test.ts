@@ -10,7 +10,7 @@ describe('the body ciphers of Web Crypto and of OpenSSL', () => {
   it("both implementations produce the same ciphertext, decrypt each other's output, and reject a wrong position or a flipped bit", async () => {
     const [web, node] = [await createChunkCipher(dek), await native.chunkCipher(dek)];
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.uint8Array({ maxLength: 300 }),
         fc.nat(2 ** 31),
         fc.boolean(),

@@ -23,8 +23,8 @@ describe("the node's SHA-256 implementation", () => {
     );
   });
 
-  it('matches the browser implementation for every length, including part of an array', () => {
-    fc.assert(
+  it('matches the browser implementation for every length, including part of an array', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 5_000 }), fc.nat(40), (bytes, from) => {
         const part = bytes.subarray(from);
         expect(nodeSha256(part)).toEqual(nobleSha256(part));
@@ -34,8 +34,8 @@ describe("the node's SHA-256 implementation", () => {
     );
   });
 
-  it('gives the same tagged hashes as the browser implementation, as used for ids, links and state keys', () => {
-    const lists = fc.sample(parts, 300);
+  it('gives the same tagged hashes as the browser implementation, as used for ids, links and state keys', async () => {
+    const lists = await fc.sample(parts, 300);
     const [native, browser] = [nodeSha256, nobleSha256].map((implementation) => {
       useSha256(implementation);
       return lists.map((list) => hash(DOMAIN.stateKey, ...list));

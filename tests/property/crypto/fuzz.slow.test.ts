@@ -233,8 +233,8 @@ const DECODERS: readonly Decoder[] = [
 describe(`fuzzing the decoders (seed ${SEED})`, () => {
   it.each(DECODERS)(
     '$name: throws only CryptoError, and accepts only what re-encodes identically',
-    ({ original, read }) => {
-      fc.assert(
+    async ({ original, read }) => {
+      await fc.assert(
         fc.property(mutations(original), (bytes) => {
           const again = reading(() => read(bytes));
           if (again !== undefined) expect(again).toEqual(bytes);
@@ -250,9 +250,9 @@ describe(`fuzzing the decoders (seed ${SEED})`, () => {
     1000 * (SECONDS + 60),
   );
 
-  it('recovery codes: any accepted text yields the root that it encodes', () => {
+  it('recovery codes: any accepted text yields the root that it encodes', async () => {
     const code = recoveryCodeOf(bytesOf('root'));
-    fc.assert(
+    await fc.assert(
       fc.property(mutations(latin(code)), (bytes) => {
         const root_ = reading(() => rootFromRecoveryCode(text(bytes)));
         // A recovery code has many valid spellings, but they must all decode to the original root.
@@ -262,15 +262,15 @@ describe(`fuzzing the decoders (seed ${SEED})`, () => {
     );
   });
 
-  it('control: the fuzzer detects a decoder that accepts two encodings of one value', () => {
+  it('control: the fuzzer detects a decoder that accepts two encodings of one value', async () => {
     const careless = (bytes: Uint8Array) => latin(text(bytes).toLowerCase());
-    expect(() =>
+    await expect(
       fc.assert(
         fc.property(mutations(latin('abc')), (bytes) => {
           expect(careless(bytes)).toEqual(bytes);
         }),
         { seed: 1, numRuns: 10_000 },
       ),
-    ).toThrow(/seed: 1/);
+    ).rejects.toThrow(/seed: 1/);
   });
 });

@@ -45,7 +45,7 @@ describe('records', () => {
   it('a sealed record opens to the same content, for any content and any pair of backends', async () => {
     const oneOf = fc.constantFrom(...backends);
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 3000 }), oneOf, oneOf, async (plaintext, seals, opens) => {
+      fc.property(fc.uint8Array({ maxLength: 3000 }), oneOf, oneOf, async (plaintext, seals, opens) => {
         const sealed = await sealFor([laboratory], plaintext, { backend: seals });
         const header = headerOf(sealed);
         expect(verifyRecordHeader(opens, header, watch.sign.publicKey)).toBe(true);
@@ -56,8 +56,8 @@ describe('records', () => {
     );
   });
 
-  it('sealed records always have a padded length', () => {
-    fc.assert(
+  it('sealed records always have a padded length', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 900_000_000 }), (length) => {
         const padded = padmeLength(length);
         const sealed = padded + 16 * Math.ceil(padded / 65_536);
@@ -70,9 +70,9 @@ describe('records', () => {
 });
 
 describe('thresholds', () => {
-  it('any t different points interpolate at zero, with small integer numerators', () => {
+  it('any t different points interpolate at zero, with small integer numerators', async () => {
     const indices = fc.uniqueArray(fc.integer({ min: 1, max: 255 }), { minLength: 1, maxLength: 11 });
-    fc.assert(
+    await fc.assert(
       fc.property(indices, fc.bigInt({ min: 1n, max: GROUP_ORDER - 1n }), (some, seed) => {
         const polynomial = some.map((_, k) => reduceScalar(seed ** BigInt(k + 1)));
         const { numerators, denominator } = lagrangeAtZero(some);
@@ -86,7 +86,7 @@ describe('thresholds', () => {
     const header = headerOf(await sealFor([laboratory], new Uint8Array(8)));
     const E = header.slots[0]!.E;
     const owner = nativeBackend.group.multiply(laboratory.a, E);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 4 }),
         fc.shuffledSubarray([1, 2, 3, 4], { minLength: 4 }),
@@ -134,7 +134,7 @@ describe('decoders', () => {
       copy[at] = byte;
       return copy;
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 300 }), mutated), (bytes) => {
         for (const read of [decode, decodeRecordHeader] as const) {
           try {
@@ -149,8 +149,8 @@ describe('decoders', () => {
     );
   });
 
-  it('a decoder accepts the output of encode', () => {
-    fc.assert(
+  it('a decoder accepts the output of encode', async () => {
+    await fc.assert(
       fc.property(anyValue, (value) => {
         let bytes: Uint8Array;
         try {
@@ -168,7 +168,7 @@ describe('decoders', () => {
     const issuer = { id: alice.id, signPublicKey: alice.sign.publicKey };
     const failed = { code: 'open-failed', message: 'open-failed' };
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 1500 }), async (box) => {
+      fc.property(fc.uint8Array({ maxLength: 1500 }), async (box) => {
         expect(() => openTerms(nativeBackend, { delegate: bob, issuer, grantId: alice.id, box })).toThrow(
           expect.objectContaining(failed),
         );
@@ -178,8 +178,8 @@ describe('decoders', () => {
     );
   });
 
-  it('hex, base64url and recovery codes round-trip', () => {
-    fc.assert(
+  it('hex, base64url and recovery codes round-trip', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 100 }),
         fc.uint8Array({ minLength: 32, maxLength: 32 }),
@@ -195,8 +195,8 @@ describe('decoders', () => {
 });
 
 describe('keywords', () => {
-  it('keyword normalisation is idempotent', () => {
-    fc.assert(
+  it('keyword normalisation is idempotent', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 60 }), (text) => {
         let keyword: string;
         try {
@@ -212,11 +212,11 @@ describe('keywords', () => {
     );
   });
 
-  it('different keywords or counters never share a tag', () => {
+  it('different keywords or counters never share a tag', async () => {
     const tag = (text: string, counter: number) => toHex(searchTag(keywordKey(laboratory.ix, text), counter));
     const word = fc.string({ minLength: 1, maxLength: 20 }).filter((text) => text.trim() !== '');
     const words = fc.uniqueArray(word, { minLength: 2, maxLength: 2, selector: normaliseKeyword });
-    fc.assert(
+    await fc.assert(
       fc.property(words, fc.nat(), fc.nat(30), (both, counter, bit) => {
         const tags = both.flatMap((text) => [tag(text, counter), tag(text, counter ^ (1 << bit))]);
         expect(new Set(tags).size).toBe(4);

@@ -23,7 +23,7 @@ import { fc } from '../../seeded.ts';
 const bytes32 = fc.uint8Array({ minLength: 32, maxLength: 32 });
 
 describe('keys and tags computed for many lanes at once', () => {
-  it('batch results equal those computed for one lane at a time', () => {
+  it('batch results equal those computed for one lane at a time', async () => {
     const name = fc.record({
       category: fc.constantFrom('vital-signs', 'a', 'x'.repeat(64)),
       generation: fc.integer({ min: 0, max: 0xffff_ffff }),
@@ -33,7 +33,7 @@ describe('keys and tags computed for many lanes at once', () => {
       maxLength: 3,
     });
     const word = fc.constantFrom('*', 'HIV', 'http://loinc.org|4548-4', 'ä'.repeat(120));
-    fc.assert(
+    await fc.assert(
       fc.property(
         bytes32,
         name,
@@ -55,8 +55,8 @@ describe('keys and tags computed for many lanes at once', () => {
     );
   });
 
-  it('the resulting word arrays convert back to the same bytes', () => {
-    fc.assert(
+  it('the resulting word arrays convert back to the same bytes', async () => {
+    await fc.assert(
       fc.property(bytes32, (bytes) => {
         expect(bytesOfWords(wordsOf(bytes))).toEqual(bytes);
       }),

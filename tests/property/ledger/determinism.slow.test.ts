@@ -73,8 +73,8 @@ function play(steps: Step[]) {
 }
 
 describe('the ledger', () => {
-  test('computes the same state roots when replayed, on another backend and from a restored state', () => {
-    fc.assert(
+  test('computes the same state roots when replayed, on another backend and from a restored state', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), fc.nat(), (steps, cut) => {
         const { chain, start, blocks } = play(steps);
         let state = restoreState(start.entries());
@@ -93,8 +93,8 @@ describe('the ledger', () => {
     );
   });
 
-  test('the changes passed to storage are enough to rebuild the state exactly', () => {
-    fc.assert(
+  test('the changes passed to storage are enough to rebuild the state exactly', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
         const { chain, start, blocks } = play(steps);
         const stored = new Map([...start.entries()].map(([k, v]) => [toHex(k), [k, v] as const]));
@@ -116,8 +116,8 @@ describe('the ledger', () => {
     );
   });
 
-  test('a proposer selects a block that every validator accepts, from any set of transactions', () => {
-    fc.assert(
+  test('a proposer selects a block that every validator accepts, from any set of transactions', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 14 }), (steps) => {
         const chain = standardConsortium();
         const candidates = steps.map((one, i) => decodeTransaction(wireOf(chain, one, i)));
@@ -133,8 +133,8 @@ describe('the ledger', () => {
     );
   });
 
-  test('counted lists have no gaps and no items past their end', () => {
-    fc.assert(
+  test('counted lists have no gaps and no items past their end', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
         const { chain } = play(steps);
         const maria = person('maria').id;
@@ -149,10 +149,10 @@ describe('the ledger', () => {
     );
   });
 
-  test('never throws on a malformed transaction, and never applies one that was modified after signing', () => {
+  test('never throws on a malformed transaction, and never applies one that was modified after signing', async () => {
     const chain = standardConsortium();
     const wire = chain.sign('alice', 'record.anchor', chain.anchor('alice', 'maria', { fuzzed: ['x', 'y'] }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(8 * wire.length - 1), (bit) => {
         const flipped = Uint8Array.from(wire);
         flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));
@@ -160,7 +160,7 @@ describe('the ledger', () => {
       }),
       { numRuns: 500 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.uint8Array({ maxLength: 100 }),

@@ -48,8 +48,8 @@ const populated = fc
   });
 
 describe('the authenticated map', () => {
-  test('has the same root and content as a naive map, after any puts and removals', () => {
-    fc.assert(
+  test('has the same root and content as a naive map, after any puts and removals', async () => {
+    await fc.assert(
       fc.property(batches, (all) => {
         const { state, map } = both(all);
         expect(toHex(state.root)).toBe(toHex(naiveRoot(map)));
@@ -62,8 +62,8 @@ describe('the authenticated map', () => {
     );
   });
 
-  test('does not depend on the order or batching of its updates', () => {
-    fc.assert(
+  test('does not depend on the order or batching of its updates', async () => {
+    await fc.assert(
       fc.property(batches, (all) => {
         const { state, map } = both(all);
         const single = [...state.entries()]
@@ -75,8 +75,8 @@ describe('the authenticated map', () => {
     );
   });
 
-  test('never modifies an earlier version', () => {
-    fc.assert(
+  test('never modifies an earlier version', async () => {
+    await fc.assert(
       fc.property(batches, batch, (all, next) => {
         const { state, map } = both(all);
         const root = toHex(state.root);
@@ -95,8 +95,8 @@ describe('the authenticated map', () => {
 });
 
 describe('proofs', () => {
-  test('a single proof shows whether each requested key is present or absent', () => {
-    fc.assert(
+  test('a single proof shows whether each requested key is present or absent', async () => {
+    await fc.assert(
       fc.property(populated, ({ state, map, keys, missing }) => {
         const asked = [...keys.slice(0, 8), ...missing];
         const shown = verifyProof(state.root, state.prove(asked), asked);
@@ -116,8 +116,8 @@ describe('proofs', () => {
     expect(() => verifyProof(empty.root, one.prove([k]), [k])).toThrow(LedgerError);
   });
 
-  test('a proof is rejected if it has a flipped bit, is truncated or is extended', () => {
-    fc.assert(
+  test('a proof is rejected if it has a flipped bit, is truncated or is extended', async () => {
+    await fc.assert(
       fc.property(populated, ({ state, keys, missing }) => {
         const asked = [...keys.slice(0, 2), ...missing.slice(0, 1)];
         const proof = state.prove(asked);
@@ -135,8 +135,8 @@ describe('proofs', () => {
     );
   });
 
-  test('a proof cannot be reused for a false claim about a key that was not requested', () => {
-    fc.assert(
+  test('a proof cannot be reused for a false claim about a key that was not requested', async () => {
+    await fc.assert(
       fc.property(populated, ({ state, map, keys }) => {
         const [asked, ...others] = keys;
         fc.pre(asked !== undefined);
@@ -156,8 +156,8 @@ describe('proofs', () => {
     );
   });
 
-  test('a proof cannot be forged by replacing a value or by showing a present key as absent', () => {
-    fc.assert(
+  test('a proof cannot be forged by replacing a value or by showing a present key as absent', async () => {
+    await fc.assert(
       fc.property(populated, value, anyKey, ({ state, map, keys }, forged, stranger) => {
         const [asked] = keys;
         fc.pre(asked !== undefined && !map.has(toHex(stranger)));
@@ -203,9 +203,9 @@ describe('proofs', () => {
     expect(() => verifyProof(state.root, proof, [present])).toThrow('coverage');
   });
 
-  test('a proof is rejected if it is random bytes, too long, or for malformed keys', () => {
+  test('a proof is rejected if it is random bytes, too long, or for malformed keys', async () => {
     const state = new LedgerState(null).with([[new Uint8Array(32), new Uint8Array(1)]]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {
         expect(() => verifyProof(state.root, noise, [new Uint8Array(32)])).toThrow(LedgerError);
         expect(() => verifyProof(state.root, new Uint8Array([1, ...noise]), [new Uint8Array(32)])).toThrow(

@@ -119,9 +119,9 @@ function agreeing(
   return { agree, n: members.length };
 }
 
-test('membership changes only with more than two thirds of the votes, one institution at a time, never below four, and never reuses an index', () => {
+test('membership changes only with more than two thirds of the votes, one institution at a time, never below four, and never reuses an index', async () => {
   let changes = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const chain = root.fork();
       const told: Told[] = [];

@@ -40,11 +40,11 @@ function replacedIn(how: string, standing: readonly Known[], staying: readonly K
   return how === 'other' ? [...rest, ...staying.slice(0, 1)] : [...standing];
 }
 
-test('after any sequence of anchors and replacements, only the device’s provisional records are removed, and all other records can be found', () => {
+test('after any sequence of anchors and replacements, only the device’s provisional records are removed, and all other records can be found', async () => {
   const start = standardConsortium();
   start.state = start.state.with([[stateKeys.rules(), encode([3, 1, 3])]]);
   const first: Known = { by: 'gateway', record: recordId('r2', 'gateway'), tag: tag16('a') };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 10 }), (steps) => {
       const chain = start.fork();
       let staying: Known[] = [first];

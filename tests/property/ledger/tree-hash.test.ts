@@ -6,8 +6,8 @@ import { fc } from '../../seeded.ts';
 
 const bytes32 = fc.uint8Array({ minLength: 32, maxLength: 32 });
 
-test('a leaf’s hash matches the reference implementation', () => {
-  fc.assert(
+test('a leaf’s hash matches the reference implementation', async () => {
+  await fc.assert(
     fc.property(bytes32, fc.uint8Array({ maxLength: 300 }), (key, value) => {
       const { root } = new LedgerState(null).with([[key, value]]);
       expect(toHex(root)).toBe(toHex(naiveLeaf(key, value)));

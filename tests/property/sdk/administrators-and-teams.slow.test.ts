@@ -226,7 +226,7 @@ test(
       maxLength: 12,
       size: 'max',
     });
-    const property = fc.asyncProperty(steps, async (some) => {
+    const property = fc.property(steps, async (some) => {
       const office = await play(some);
       expect(await exposed(office)).toEqual([]);
       // This attack sequence takes over a doctor and the patient, while honest users keep writing.

@@ -187,7 +187,7 @@ it(
   { timeout: 600_000 },
   async () => {
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...displayed), async ({ word, row }) => {
+      fc.property(fc.constantFrom(...displayed), async ({ word, row }) => {
         expect(await rowsWith(owner, word), word).toContain(row);
         const his = await rowsWith(colleague, word);
         // The other columns of a table are shown with its reading, but are never shared.

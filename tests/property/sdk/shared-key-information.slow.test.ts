@@ -91,7 +91,7 @@ const charts = fc.record({
 });
 
 it('each line of the key information is on the colleague’s screen, or the form names it and can include it', async () => {
-  const property = fc.asyncProperty(charts, async ({ ages, waited, withheld, forms }) => {
+  const property = fc.property(charts, async ({ ages, waited, withheld, forms }) => {
     using scene = await openLateScene();
     const { world, maria } = scene;
     await maria.import(

@@ -81,7 +81,7 @@ test('a tampered gossip message is never forwarded and never stops the driver', 
   const flipped = fc
     .tuple(fc.nat(bytes.length - 1), fc.nat(7))
     .map(([at, bit]) => bytes.with(at, bytes[at]! ^ (1 << bit)));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(flipped, fc.uint8Array()),
       (message) => driver.receiveGossip(cluster.keys(0).id, message) !== 'accept',

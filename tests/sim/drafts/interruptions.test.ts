@@ -45,7 +45,7 @@ afterEach(() => {
 });
 
 it('saves every typed word once, or offers it until its author discards it', async () => {
-  await fc.assert(fc.asyncProperty(steps, fc.nat(), fc.boolean(), play), { numRuns: byTier(100, 1_000) });
+  await fc.assert(fc.property(steps, fc.nat(), fc.boolean(), play), { numRuns: byTier(100, 1_000) });
 });
 
 /** Steps such as `type 0`, in which 0 chooses a note and 4 a reading, both for one patient. */

@@ -110,7 +110,7 @@ describe('a single flipped bit', () => {
     [BLOCK_INDEX, byTier(4, 50)],
   ])('a bit flip in %s is either harmless or reported and repaired', async (name, numRuns) => {
     let repairs = 0;
-    const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
+    const property = fc.property(flipsIn(name), async ([at, bit]) => {
       // A higher `user_version` cannot be told from a later release's store, which is refused.
       fc.pre(name !== DATABASE || at < 60 || at >= 64);
       const dataDir = damagedCopy(name, flip(at, bit));
@@ -137,7 +137,7 @@ describe('a single flipped bit', () => {
 
   it("a bit flip in a pack is reported, and the repair keeps the pack's other blocks", async () => {
     const name = relative(original, packFiles(join(original, 'blocks'))[0]!);
-    const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
+    const property = fc.property(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));
       expect(await checkAndRepair(dataDir)).toMatchObject([{ part: 'records', file: join(dataDir, name) }]);
       expect(await findDamage(dataDir, {})).toEqual([]);
@@ -148,7 +148,7 @@ describe('a single flipped bit', () => {
 
   it('a bit flip in the chain is reported with the affected block, and a rebuild never shortens the chain', async () => {
     const name = join('ledger', basename(findChainFile(join(original, 'ledger'))!));
-    const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
+    const property = fc.property(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));
       const damage = { part: 'chain', file: join(dataDir, name), place: expect.stringMatching(/^block \d/) };
       expect(await findDamage(dataDir, {})).toEqual([damage]);

@@ -169,7 +169,7 @@ const twoLists = twoServers.map((one): Hospital => ({ ...one, form: 'list' }));
 
 describe('export, then import', () => {
   it('reproduces the record in the same account and in another, in every lossless format', async () => {
-    const property = fc.asyncProperty(hospitals, async (all) => {
+    const property = fc.property(hospitals, async (all) => {
       const client = await patientWith(all);
       const record = await recordOf(client);
       for (const { drug } of all)

@@ -75,7 +75,7 @@ it.each([
   expect(decodeTemperature(hex(bytes)).values.temperature).toBe(value),
 );
 
-it('any bytes give either a warning or values that can be stored', () => {
+it('any bytes give either a warning or values that can be stored', async () => {
   const context = { id: 'a', subject: 'Patient/1', effective: '2026-11-22T08:00:00Z' };
   const byte = fc.oneof(fc.nat(255), fc.constantFrom(0, 0, 0, 1, 15, 0xf0, 0xff));
   let stored = 0;
@@ -90,7 +90,7 @@ it('any bytes give either a warning or values that can be stored', () => {
       else expect(warnings[0]).toBe('invalid');
     }
   };
-  fc.assert(fc.property(fc.array(byte, { maxLength: 24, size: 'max' }), check), { numRuns: 5_000 });
+  await fc.assert(fc.property(fc.array(byte, { maxLength: 24, size: 'max' }), check), { numRuns: 5_000 });
   expect(stored).toBeGreaterThan(20);
 });
 

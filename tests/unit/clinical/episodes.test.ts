@@ -103,12 +103,12 @@ describe('the alerts of an episode', () => {
     expect(alertsFor(next, ADULT, true)).toBe(true);
   });
 
-  it('include the first reading of every episode that a reader finds, however the uploads are cut', () => {
+  it('include the first reading of every episode that a reader finds, however the uploads are cut', async () => {
     const stretch = fc.tuple(
       fc.integer({ min: 1, max: 9 }).map((n) => 5 * n),
       fc.constantFrom(null, 2.2, 2.9, 8, 20.5, 23),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(stretch, { maxLength: 20 }),
         fc.integer({ min: 1, max: 40 }),

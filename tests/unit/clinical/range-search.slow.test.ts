@@ -223,8 +223,8 @@ describe('sampled data', () => {
     near: fc.option(fc.nat(), { nil: undefined }),
   });
 
-  it('has no false negatives, and false positives only when a sample is within one bucket of the range', () => {
-    fc.assert(
+  it('has no false negatives, and false positives only when a sample is within one bucket of the range', async () => {
+    await fc.assert(
       fc.property(rows, ({ code, steps, low, width, near }) => {
         const step = signs[code as keyof typeof signs];
         const from = near === undefined ? low : (steps[near % steps.length] ?? 0);

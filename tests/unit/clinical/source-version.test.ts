@@ -89,7 +89,7 @@ it.each([
   expect([judgeArrival(arriving, edit, true), judgeArrival(arriving, edit)]).toEqual([afterReading, unread]);
 });
 
-it("keeps a clinician's reaction current, whatever is imported and by whom", () => {
+it("keeps a clinician's reaction current, whatever is imported and by whom", async () => {
   const origin = { server: 'https://east.example/fhir' };
   const at = (minute: number): string => new Date(minute * 60_000).toISOString();
   const first = { ...allergy('Rash'), meta: { versionId: '3', lastUpdated: at(3) } };
@@ -98,7 +98,7 @@ it("keeps a clinician's reaction current, whatever is imported and by whom", () 
     version: fc.integer({ min: 1, max: 9 }),
     kind: fc.constantFrom<AuthorKind>('doctor', 'staff', 'patient'),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(imported, { maxLength: 5 }), (imports) => {
       const edited = { ...allergy('Shock'), meta: { versionId: '3', lastUpdated: at(6) } };
       const all = [

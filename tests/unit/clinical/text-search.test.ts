@@ -74,10 +74,10 @@ describe('a word in a text', () => {
     expect(sentencesIn(['Known hyper-\ntension'], 'hypertension')).toEqual(['Known *hyper- tension*']);
   });
 
-  it('is found in whatever script it is, and marking it changes nothing else', () => {
+  it('is found in whatever script it is, and marking it changes nothing else', async () => {
     const word = fc.string({ unit: 'grapheme', minLength: 2 }).filter((one) => searchTermsOf(one).length > 0);
     const letters = word.map((one) => /[\p{L}\p{N}][\p{L}\p{M}\p{N}]*/u.exec(one)?.[0] ?? '');
-    fc.assert(
+    await fc.assert(
       fc.property(letters, (one) => {
         fc.pre(searchTermsOf(one).length > 0);
         const [sentence = ''] = sentencesIn([`seen ${one} today`], one);

@@ -151,12 +151,12 @@ describe('a supplement', () => {
     expect(openCheckpoint(generation, block.slice(40), 'full')).toBeUndefined();
   });
 
-  it('does not open under another generation, or when altered or truncated', () => {
+  it('does not open under another generation, or when altered or truncated', async () => {
     expect([openBoth(earlier, block), openBoth(generation, block.slice(0, 3))]).toEqual([
       undefined,
       undefined,
     ]);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(block.length - 1),
         (at) => !openBoth(generation, flipped(block, at)) && !openBoth(generation, block.slice(0, at)),

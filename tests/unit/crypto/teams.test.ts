@@ -141,12 +141,12 @@ describe('a card', () => {
     expect(decodeCard(bytes(9), text)).toBe('other-network');
   });
 
-  it('rejects a code that is truncated, mistyped or not a card code', () => {
+  it('rejects a code that is truncated, mistyped or not a card code', async () => {
     const wrong = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.nat(115).map((at) => text.slice(0, at)),
       fc.nat(115).map((at) => `${text.slice(0, at)}${text[at] === 'X' ? 'Y' : 'X'}${text.slice(at + 1)}`),
     );
-    fc.assert(fc.property(wrong, (one) => decodeCard(bytes(1), one) === 'unreadable'));
+    await fc.assert(fc.property(wrong, (one) => decodeCard(bytes(1), one) === 'unreadable'));
   });
 });

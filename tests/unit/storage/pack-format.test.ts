@@ -54,11 +54,11 @@ it('reports every flipped bit, and loses only the affected block', () => {
   }
 });
 
-it('accounts for every byte of any input when parsing it', () => {
+it('accounts for every byte of any input when parsing it', async () => {
   const slice = fc
     .tuple(fc.nat(pack.length), fc.nat(pack.length))
     .map(([from, to]) => pack.subarray(from, to));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(slice, fc.uint8Array())), (parts) => {
       const data = Buffer.concat([PACK_HEADER, ...parts]);
       const { sections, gaps } = scan(data);

@@ -156,7 +156,7 @@ describe('writing', () => {
   it('behaves like a set under concurrent puts, deletions, compactions and disk failures', async () => {
     const step = fc.tuple(fc.constantFrom('put', 'delete', 'compact'), fc.nat(11), fc.boolean());
     const steps = fc.array(step, { minLength: 25, maxLength: 40 });
-    const property = fc.asyncProperty(steps, fc.nat(60), async (plan, failAt) => {
+    const property = fc.property(steps, fc.nat(60), async (plan, failAt) => {
       const directory = await filled();
       let count = 0;
       const disk = steppedDisk(() => (count += 1) === failAt && Promise.reject(failure('EIO')));
@@ -406,7 +406,7 @@ describe('damaged files', () => {
     const bytes = readFileSync(join(original, PACK_INDEX_FILE));
     const used = [...bytes.keys()].filter((at) => bytes[at] !== 0 || bytes[at + 1] !== 0);
     let rebuilds = 0;
-    const property = fc.asyncProperty(fc.nat(used.length - 1), fc.nat(7), async (i, bit) => {
+    const property = fc.property(fc.nat(used.length - 1), fc.nat(7), async (i, bit) => {
       const directory = snapshotOf(original);
       flipBit(join(directory, PACK_INDEX_FILE), used[i]!, bit);
       for (const mode of ['read', 'live'] as const) {

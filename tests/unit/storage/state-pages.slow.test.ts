@@ -40,7 +40,7 @@ it('saves and reopens with more free pages than one page can list', () => {
   second.close();
 });
 
-it('reuses bundled pages without overwriting a saved one, across crashes', () => {
+it('reuses bundled pages without overwriting a saved one, across crashes', async () => {
   const step = fc.record({
     pages: fc.integer({ min: 1, max: 600 }),
     end: fc.constantFrom('save', 'save', 'crash'),
@@ -67,7 +67,7 @@ it('reuses bundled pages without overwriting a saved one, across crashes', () =>
     // its predecessor.
     expect(statSync(join(directory, PAGES_FILE)).size / 4096).toBeLessThan(3 * 600 + 30);
   });
-  fc.assert(property, { numRuns: 4 });
+  await fc.assert(property, { numRuns: 4 });
 });
 
 function injectFault(spy: { mockRestore(): void }): void {

@@ -56,10 +56,10 @@ test('does not grow over time, and loses nothing if it cannot be rewritten', () 
   log.close();
 });
 
-test('opens a file with arbitrary contents, and returns no more data than the file contains', () => {
+test('opens a file with arbitrary contents, and returns no more data than the file contains', async () => {
   const file = fresh();
   const bytes = fc.array(fc.oneof(fc.constantFrom(0, 0, 0, 1, 3, 0x80), fc.nat(255)), { maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, (some) => {
       writeFileSync(file, Uint8Array.from(some));
       expect(found(file).reduce((sum, { length }) => sum + 4 + length, 0)).toBeLessThanOrEqual(some.length);

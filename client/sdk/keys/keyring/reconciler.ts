@@ -113,7 +113,10 @@ export class Reconciler {
     const { keys, state } = this.#connection;
     const { patient } = keyring;
     const [{ hasUnsharedSeeds }, newest] = [store, store.held.at(-1)];
-    const [from, { compareKeys }] = await Promise.all([state.read([...keyringKeys(patient, keys.id), stateKeys.auditCount(patient)], options), import('./findings.ts').catch(throwUnreachable)]);
+    const [from, { compareKeys }] = await Promise.all([
+      state.read([...keyringKeys(patient, keys.id), stateKeys.auditCount(patient)], options),
+      import('./findings.ts').catch(throwUnreachable),
+    ]);
     const inspection = {
       self: keys.id,
       keyring,

@@ -155,8 +155,8 @@ const generated = (resourceType: string, members: fc.Arbitrary<Json>) =>
 describe('the display line of a resource', () => {
   it.each(Object.entries(GENERATORS))(
     'keeps every dose, substance, instruction and modifier of a %s',
-    (type, members) => {
-      fc.assert(fc.property(generated(type, members), expectNothingLost), { numRuns: 60 });
+    async (type, members) => {
+      await fc.assert(fc.property(generated(type, members), expectNothingLost), { numRuns: 60 });
     },
   );
 
@@ -204,9 +204,9 @@ describe('toR4', () => {
       expect(toR4(resource)).toBe(resource);
   });
 
-  it('is idempotent, and never mutates its input', () => {
+  it('is idempotent, and never mutates its input', async () => {
     const any = fc.oneof(...Object.entries(GENERATORS).map(([type, members]) => generated(type, members)));
-    fc.assert(
+    await fc.assert(
       fc.property(any, (resource) => {
         const before = JSON.stringify(resource);
         expect(toR4(toR4(resource))).toBe(toR4(resource));
@@ -215,7 +215,7 @@ describe('toR4', () => {
     );
   });
 
-  it('reads members of any shape without an error', () => {
+  it('reads members of any shape without an error', async () => {
     const types = oneOf(
       `${Object.keys(GENERATORS).join(' ')} Medication Immunization Consent Device DeviceUsage DiagnosticOrder Observation Encounter Order`,
     );
@@ -230,7 +230,7 @@ describe('toR4', () => {
         fc.dictionary(names, tie('value'), { maxKeys: 3 }),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(types, fc.dictionary(names, value), (resourceType, members) => {
         expect(typeof lineOf({ ...members, resourceType })).toBe('string');
       }),

@@ -110,7 +110,7 @@ describe('a summary', () => {
     expect(summaryOf([doubted])).toBeUndefined();
   });
 
-  it('never covers more time than has passed, and its ranges add up', () => {
+  it('never covers more time than has passed, and its ranges add up', async () => {
     const step = fc.record({ pauseMs: fc.nat(25 * MINUTE_MS), mg: fc.integer({ min: 40, max: 400 }) });
     const property = fc.property(fc.array(step, { minLength: 60, maxLength: 90 }), (steps) => {
       let timeMs = START_MS;
@@ -127,7 +127,7 @@ describe('a summary', () => {
       expect(coveredMs).toBeLessThanOrEqual(timeMs - START_MS + 20 * MINUTE_MS + 1);
       expect(ranges!.reduce((sum, { share }) => sum + share, 0)).toBeCloseTo(1);
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it("takes morning and evening from a reading's own zone, or else from the reader's", () => {

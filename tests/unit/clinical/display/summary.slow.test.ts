@@ -142,7 +142,7 @@ const countedIn = (text: string): number =>
     .reduce((sum, count) => sum + Number(/\d+/.exec(count)?.[0]), 0);
 
 describe('the summaries of any record', () => {
-  it('show the same entries and banner whether or not historical entries are loaded, even after unrelated entries are added', () => {
+  it('show the same entries and banner whether or not historical entries are loaded, even after unrelated entries are added', async () => {
     const shown = (context: RecordContext): Set<Resource> =>
       new Set(
         buildKeyInformation(context).flatMap(({ items }) =>
@@ -150,7 +150,7 @@ describe('the summaries of any record', () => {
         ),
       );
     let spared = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anyRecord, fc.nat(2), (drawn, added) => {
         // Add duplicates of the entries to the history.
         const copies = ['a', 'b'].flatMap((suffix) =>
@@ -176,8 +176,8 @@ describe('the summaries of any record', () => {
     expect(spared).toBeGreaterThan(30);
   });
 
-  it('account for every entry, either by showing it or by counting it', () => {
-    fc.assert(
+  it('account for every entry, either by showing it or by counting it', async () => {
+    await fc.assert(
       fc.property(anyRecord, (resources) => {
         const context = contextOf([CHILD, ...resources]);
         const groups = buildKeyInformation(context);
@@ -198,8 +198,8 @@ describe('the summaries of any record', () => {
     );
   });
 
-  it('name every current allergy in the banner, and never say "none known" when there is one', () => {
-    fc.assert(
+  it('name every current allergy in the banner, and never say "none known" when there is one', async () => {
+    await fc.assert(
       fc.property(anyRecord, (resources) => {
         const text = banner(contextOf([CHILD, ...resources])).toLowerCase();
         const current = resources
@@ -266,8 +266,8 @@ describe('the summaries of a record whose entries share codes', () => {
     ],
   });
 
-  it('names every allergen, directive and current or recently stopped drug', () => {
-    fc.assert(
+  it('names every allergen, directive and current or recently stopped drug', async () => {
+    await fc.assert(
       fc.property(fc.array(anyFact, { maxLength: 10, size: 'max' }), (facts) => {
         const resources = facts.flatMap((fact, i) => [
           ...(fact.place === 'text' ? [] : [entryOf(fact, i)]),

@@ -268,7 +268,7 @@ describe('the text of a PDF', () => {
 it('reads damaged PDFs, DICOM headers and XDM metadata without an error', async () => {
   const change = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(change, async (changes) => {
+    fc.property(change, async (changes) => {
       const damaged = (bytes: Uint8Array, from = 0) =>
         changes.reduce((all, [at, byte]) => all.with(from + (at % (all.length - from)), byte), bytes);
       expect(await readPdf(bytesFile(damaged(pdfFile(['some words']), 9)))).toBeDefined();
@@ -284,7 +284,7 @@ it('reads arbitrary ranges of a stream that can be reopened', async () => {
   const bytes = Buffer.alloc(3_000_000, 'a pattern of 23 letters');
   const place = fc.nat(bytes.length);
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.tuple(place, fc.nat(600_000)), { maxLength: 5 }), async (ranges) => {
+    fc.property(fc.array(fc.tuple(place, fc.nat(600_000)), { maxLength: 5 }), async (ranges) => {
       const file = await seekable(() => [bytes.subarray(0, 7), bytes.subarray(7)]);
       const parts = await Promise.all(ranges.map(([start, length]) => file.read(start, start + length)));
       for (const [i, [start, length]] of ranges.entries())

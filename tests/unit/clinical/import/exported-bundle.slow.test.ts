@@ -21,7 +21,7 @@ it('splits an export into its entries in chunks of any size, and notices when it
     minLength: 1,
   });
   await fc.assert(
-    fc.asyncProperty(texts, fc.integer({ min: 1, max: 99 }), fc.nat(), async (notes, size, cut) => {
+    fc.property(texts, fc.integer({ min: 1, max: 99 }), fc.nat(), async (notes, size, cut) => {
       const resources = notes.map((text) => ({ resourceType: 'Basic', code: [{ text }] }));
       const file = Buffer.concat(await collect(exported(resources)));
       const chunks = Array.from({ length: Math.ceil(file.length / size) }, (_, i) =>

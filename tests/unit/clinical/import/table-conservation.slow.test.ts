@@ -126,7 +126,7 @@ const tables = fc
 
 it('accounts for every cell of a generated table', async () => {
   await fc.assert(
-    fc.asyncProperty(tables, async ([headings = [], ...rows]) => {
+    fc.property(tables, async ([headings = [], ...rows]) => {
       const run = (table: readonly string[][]) =>
         read(Papa.unparse([headings, ...table], { newline: '\n' }), { zone: 'UTC' });
       const whole = await run(rows);

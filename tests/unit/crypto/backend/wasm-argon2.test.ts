@@ -18,7 +18,7 @@ describe('Argon2id in WebAssembly', () => {
       fc.uint8Array({ minLength, maxLength, size: 'max' });
     const instantiate = vi.spyOn(WebAssembly, 'instantiate');
     await fc.assert(
-      fc.asyncProperty(bytes(1, 1024), fc.oneof(bytes(16, 16), bytes(32, 32)), async (secret, nonce) => {
+      fc.property(bytes(1, 1024), fc.oneof(bytes(16, 16), bytes(32, 32)), async (secret, nonce) => {
         expect(await wasmArgon2id(secret, nonce, SMALL)).toEqual(argon2id(secret, nonce, SMALL));
       }),
       { numRuns: 25 },

@@ -95,13 +95,13 @@ describe('the condition of a running grant', () => {
       expect(openCondition(key, sealContent(content, length))).toBeUndefined();
   });
 
-  it('either returns exactly the sealed content or fails, for any content', () => {
+  it('either returns exactly the sealed content or fails, for any content', async () => {
     const valid = encode(condition);
     const mutated = fc.nat(valid.length * 8 - 1).map((bit) => flipBit(valid, bit));
     const property = fc.property(fc.oneof(mutated, fc.uint8Array({ maxLength: 200 })), (content) => {
       const opened = openCondition(key, sealContent(content));
       expect(opened === undefined ? content : encode(opened)).toEqual(content);
     });
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 });

@@ -46,7 +46,7 @@ const histories = fc.tuple(
 );
 
 it('the newest value is among the latest, in both tables and on its page, with the same marks', async () => {
-  const property = fc.asyncProperty(histories, async ([categories, shapes]) => {
+  const property = fc.property(histories, async ([categories, shapes]) => {
     using world = await World.open();
     await world.assign('alice');
     const resources = TESTS.flatMap(([code, unit, low, high, value], i) => {

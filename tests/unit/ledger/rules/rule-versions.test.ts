@@ -107,7 +107,7 @@ describe('upgrading the ledger rules', () => {
     expect(readRuleChange(chain.get).version).toBe(2);
   });
 
-  test('after any sequence of actions, the version of a height is fixed two blocks in advance, and never decreases', () => {
+  test('after any sequence of actions, the version of a height is fixed two blocks in advance, and never decreases', async () => {
     const act = fc.record({
       by: fc.constantFrom(...INSTITUTIONS),
       which: fc.constantFrom(1, 2),
@@ -116,7 +116,7 @@ describe('upgrading the ledger rules', () => {
       does: fc.constantFrom('propose', 'vote', 'vote', 'vote', 'vote', 'wait', 'rally', 'rally'),
     });
     let changes = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(act, { minLength: 10, maxLength: 40 }), (acts) => {
         const chain = new Release();
         const proposals: Uint8Array[] = [];

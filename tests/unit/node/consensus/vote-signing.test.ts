@@ -19,7 +19,7 @@ const votes = fc.record({
   validator: small,
 });
 
-test('a signature is valid only for its own vote, regardless of which vote was hashed before it', () => {
+test('a signature is valid only for its own vote, regardless of which vote was hashed before it', async () => {
   const signing = new VoteSigning({ backend, chainId, identity } as ConsensusPorts);
   const property = fc.property(votes, votes, fc.nat(5), (first, other, field) => {
     const name = Object.keys(first)[field] as keyof Vote;
@@ -32,5 +32,5 @@ test('a signature is valid only for its own vote, regardless of which vote was h
       verifyTagged(backend, DOMAIN.vote, signedBytesOf(chainId, second), signature, identity.publicKey),
     );
   });
-  fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });

@@ -24,7 +24,7 @@ function setOf(list: readonly boolean[]): RecordBitmap {
   return set;
 }
 
-test('counting replicas with word-sized bit operations gives the same result as counting record by record', () => {
+test('counting replicas with word-sized bit operations gives the same result as counting record by record', async () => {
   const world = fc.record({
     held: bits,
     gone: bits,
@@ -32,7 +32,7 @@ test('counting replicas with word-sized bit operations gives the same result as 
     copies: fc.integer({ min: 1, max: 4 }),
     members: fc.array(said, { maxLength: 5 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(world, ({ held, gone, to, copies, members }) => {
       const others = members.map((one, i) => {
         const member = new PeerInventory(Uint8Array.of(1 + i), one.isRecent ? NOW_MS : 0);

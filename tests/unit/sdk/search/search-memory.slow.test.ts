@@ -61,7 +61,7 @@ const query = fc.record({
 const step = fc.oneof({ arbitrary: write, weight: 5 }, fc.constantFrom('renew' as const, 'erase' as const));
 
 it('finds exactly the matching records after every write, renewal and erasure', async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(step, { minLength: 12, maxLength: 12 }),
     fc.array(query, { minLength: 4, maxLength: 4 }),
     async (steps, queries) => {

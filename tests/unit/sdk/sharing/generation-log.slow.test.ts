@@ -156,7 +156,7 @@ describe('a reading of a generation’s lines', async () => {
       tab: fc.nat(1),
       locks: fc.boolean(),
     });
-    const property = fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
+    const property = fc.property(fc.array(step, { maxLength: 12 }), async (steps) => {
       const log = openLog();
       const tabs = [log.openTab(), log.openTab()];
       for (const { renews, count, tab, locks } of steps) {

@@ -93,7 +93,7 @@ const comparable = ({ status, body, text }: FhirTestResponse): unknown =>
     ? [status, body.total, body.meta.tag?.[0]?.code, body.entry]
     : [status, body, text];
 
-it.each(fc.sample(steps, { numRuns: byTier(2, 24), seed: SEED }).map((plan, i) => ({ plan, i })))(
+it.each((await fc.sample(steps, { numRuns: byTier(2, 24), seed: SEED })).map((plan, i) => ({ plan, i })))(
   'answers from a part of generated chart $i as from the whole',
   async ({ plan, i }) => {
     const given = `Gen${'abcdefghijklmnopqrstuvwxyz'[i]}`;

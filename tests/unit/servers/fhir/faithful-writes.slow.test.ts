@@ -112,7 +112,7 @@ it('reads back every version as it was sent, however it was written', async () =
   });
   const reader = await ward.start();
   let run = 0;
-  const property = fc.asyncProperty(fc.constantFrom(a, b), fc.tuple(step, step), async (patient, steps) => {
+  const property = fc.property(fc.constantFrom(a, b), fc.tuple(step, step), async (patient, steps) => {
     run += 1;
     const search = `Observation?identifier=urn:x|run-${run}`;
     const sent = steps.map((one, i) =>

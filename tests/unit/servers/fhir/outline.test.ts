@@ -39,10 +39,10 @@ const filter = fc
   )
   .map((parts) => parts.join(''));
 
-it('an outline never excludes a matching record, and holds no values or text', () => {
+it('an outline never excludes a matching record, and holds no values or text', async () => {
   const seen = { matched: 0, ruledOut: 0 };
   const few = { minLength: 1, maxLength: 2 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(observation, few), fc.array(filter, few), (resources, filters) => {
       const chart = unprovenChartView(
         'p',

@@ -22,7 +22,7 @@ const HEART_RATE = vitalSignOf('8867-4')!;
 const START_MS = Date.UTC(2026, 10, 22);
 
 describe('SampledData', () => {
-  it('round-trips every time and value, whether or not they are evenly spaced', () => {
+  it('round-trips every time and value, whether or not they are evenly spaced', async () => {
     const steps = fc.array(
       fc.record({
         step: fc.integer({ min: 0, max: 100_000 }),
@@ -33,7 +33,7 @@ describe('SampledData', () => {
         maxLength: 60,
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (list) => {
         let timeMs = START_MS;
         const samples = list.map(({ step, value }) => ({ timeMs: (timeMs += step), value: value + 0 }));

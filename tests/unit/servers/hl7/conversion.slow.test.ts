@@ -32,7 +32,7 @@ function stored(type: string, ...messages: (string | Buffer)[]): Resource[] {
 const oru = (...segments: string[]): string => message(msh(), pid(), obr(), ...segments);
 const brief = (one: Resource): string => [one['status'], at(one, 'valueQuantity', 'value')].join(' ').trim();
 const results = (...messages: string[]): string[] => stored('Observation', ...messages).map(brief);
-const inAnyOrder = (messages: string[], check: (shuffled: string[]) => void): void =>
+const inAnyOrder = (messages: string[], check: (shuffled: string[]) => void): Promise<void> =>
   fc.assert(
     fc.property(
       fc.shuffledSubarray([...messages, ...messages], { minLength: 2 * messages.length }),
@@ -93,22 +93,22 @@ describe('a result', () => {
     ]);
   });
 
-  it('the newest version wins, whatever the order of arrival', () => {
+  it('the newest version wins, whatever the order of arrival', async () => {
     const life = [
       potassium(9, 'P', '4'),
       potassium(10, 'F', '5'),
       potassium(11, 'C', '6'),
       potassium(12, 'C', '7'),
     ];
-    inAnyOrder(life, (all) => expect(results(...all)).toEqual(['corrected 7']));
+    await inAnyOrder(life, (all) => expect(results(...all)).toEqual(['corrected 7']));
     for (const status of ['D', 'W'])
-      inAnyOrder([...life, potassium(13, status, '7')], (all) => {
+      await inAnyOrder([...life, potassium(13, status, '7')], (all) => {
         expect(results(...all)).toEqual(['entered-in-error']);
         expect(new Set(stored('DocumentReference', ...all).map(brief))).toEqual(
           new Set(['entered-in-error']),
         );
       });
-    inAnyOrder([potassium(10, 'F', '5'), potassium(11, 'C', '6', { 7: hour(-90) })], (all) =>
+    await inAnyOrder([potassium(10, 'F', '5'), potassium(11, 'C', '6', { 7: hour(-90) })], (all) =>
       expect(results(...all)).toEqual(['corrected 6']),
     );
   });
@@ -155,8 +155,8 @@ describe('ADT', () => {
     ['A01 A02 A03 A08', 'finished'],
     ['A01 A03 A13', 'in-progress'],
     ['A01 A11', 'cancelled'],
-  ])('produces one visit after %s, in any order', (events, status) => {
-    inAnyOrder(
+  ])('produces one visit after %s, in any order', async (events, status) => {
+    await inAnyOrder(
       events.split(' ').map((event, i) => adt(i, event)),
       (all) => {
         const visits = stored('Encounter', ...all);
@@ -166,12 +166,12 @@ describe('ADT', () => {
     );
   });
 
-  it('clears a field sent as null, and keeps a field that is left empty', () => {
+  it('clears a field sent as null, and keeps a field that is left empty', async () => {
     const updates = [
       adt(1, 'A08', pid('Ann', { 11: '1 Elm St', 13: '555' })),
       adt(2, 'A08', pid('Ann', { 11: '""' })),
     ];
-    inAnyOrder(updates, (all) => {
+    await inAnyOrder(updates, (all) => {
       const [patient] = stored('Patient', ...all);
       expect(patient).toMatchObject({ telecom: [{ value: '555' }] });
       expect(patient).not.toHaveProperty('address');
@@ -222,7 +222,7 @@ describe('a message', () => {
     expect(keywords.map((all) => all.includes('type:documentreference'))).toEqual([false, true]);
   });
 
-  it('either converts a damaged message to valid FHIR or rejects it', () => {
+  it('either converts a damaged message to valid FHIR or rejects it', async () => {
     const edit = fc.tuple(
       fc.nat(250),
       fc.nat(4),
@@ -247,7 +247,7 @@ describe('a message', () => {
         if (!(error instanceof Hl7Error || error instanceof Hl7Conflict)) throw error;
       }
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 });
 
@@ -332,9 +332,9 @@ describe('an allergy', () => {
     expect(lines(adt(1, 'A01', pid(), al1))).toEqual(expected.map((line) => expect.stringMatching(line)));
   });
 
-  it('keeps the newest reaction in any order of arrival, and does not let a less detailed message erase it', () => {
+  it('keeps the newest reaction in any order of arrival, and does not let a less detailed message erase it', async () => {
     const sent = ['AL1|1||^Nuts|MI|Rash', 'AL1|1||^Nuts|SV|Shock', 'AL1|1||^Nuts', 'NK1|1'];
-    inAnyOrder(
+    await inAnyOrder(
       sent.map((al1, i) => adt(i, 'A08', pid(), al1)),
       (all) =>
         expect(stored('AllergyIntolerance', ...all)).toMatchObject([

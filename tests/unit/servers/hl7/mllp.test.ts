@@ -28,8 +28,8 @@ async function exchange(sent: string, senders?: BlockList): Promise<string> {
   return answer + dropped;
 }
 
-it('finds the same frames wherever the stream is split', () => {
-  fc.assert(
+it('finds the same frames wherever the stream is split', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string()), fc.integer({ min: 1, max: 40 }), (messages, size) => {
       const [reader, stream] = [new FrameReader(), Buffer.from(framed(...messages))];
       const frames: Uint8Array[] = [];

@@ -1,5 +1,5 @@
 // expected: eslint(no-restricted-imports)
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 it('draws other cases in every run', () => {

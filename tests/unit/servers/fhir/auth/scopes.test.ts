@@ -43,8 +43,8 @@ const allowedBy = (text: string): string[] =>
   );
 
 describe('granting scopes', () => {
-  it('grants only scopes that are both requested and allowed, including every such read scope', () => {
-    fc.assert(
+  it('grants only scopes that are both requested and allowed, including every such read scope', async () => {
+    await fc.assert(
       fc.property(scopes, scopes, (asked, most) => {
         const granted = allowedBy(grantedScopes(asked, ['user'], most).join(' '));
         const both = allowedBy(asked).filter((one) => allowedBy(most).includes(one));
@@ -53,8 +53,8 @@ describe('granting scopes', () => {
     );
   });
 
-  it("never combines one rule's scopes with another rule's teams", () => {
-    fc.assert(
+  it("never combines one rule's scopes with another rule's teams", async () => {
+    await fc.assert(
       fc.property(fc.array(scope, { minLength: 1, maxLength: 3 }), scopes, (limits, asked) => {
         const rules = limits.map((limit, i) => ({ scope: limit, teams: [`${i}`], pages: [] }));
         const rights = rightsUnder(rules, asked.split(' '));

@@ -60,11 +60,11 @@ describe('Patient/$match', () => {
     expect([grade('Pat'), grade('Sam')].map((one) => one === 'probable')).toEqual([true, false]);
   });
 
-  it('never grades a sibling as a certain match, whatever identifiers the siblings share', () => {
+  it('never grades a sibling as a certain match, whatever identifiers the siblings share', async () => {
     const context = { numbers: new PatientNumbers(['urn:mrn']), isUnique: true };
     const twin = (given: string, more = {}) => person(given, { identifier: [mrn('1')], ...more });
     const names = fc.uniqueArray(fc.stringMatching(/^[abc]{2,4}$/), { minLength: 2, maxLength: 2 });
-    fc.assert(
+    await fc.assert(
       fc.property(names, fc.constantFrom('', 'Maria '), ([a, b], first) => {
         expect(gradeMatch(twin(first + a), twin(first + a), context)?.grade).toBe('certain');
         expect(gradeMatch(twin(first + a), twin(first + b), context)?.grade).toBe('possible');
@@ -110,7 +110,7 @@ describe('Patient/$match', () => {
     expect((await match(person('Ann'), { name: 'onlyCertain', valueBoolean: true })).status).toBe(400);
     const element = fc.constantFrom('name', 'identifier', 'birthDate', 'telecom', 'address', 'gender');
     await fc.assert(
-      fc.asyncProperty(element, fc.jsonValue(), async (name, value) => {
+      fc.property(element, fc.jsonValue(), async (name, value) => {
         expect([200, 400]).toContain((await match(person('Ann', { [name]: value }))).status);
       }),
       { numRuns: 25 },

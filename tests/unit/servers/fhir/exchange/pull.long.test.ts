@@ -277,7 +277,7 @@ it('refuses to copy a record into itself', async () => {
 
 it('counts every input line in its report, whatever the line contains', async () => {
   const feed = await openFeed();
-  const odd = fc.sample(
+  const odd = await fc.sample(
     fc.tuple(fc.constantFrom('subject', 'meta', 'content', 'encounter', 'resourceType'), fc.jsonValue()),
     { numRuns: 30, seed: 1 },
   );
