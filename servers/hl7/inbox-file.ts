@@ -7,11 +7,14 @@ import { sealFile, unsealFile } from '#servers/fhir';
 import { SqliteFile } from '../sqlite-file.ts';
 
 const SECRET_NAME = 'hl7 inbox';
+/** Each table has a page of its own, so one damaged page does not take the key to every message. */
+const SECRET_TABLES = ['secret', 'spare_secret'];
 
 const SCHEMA = `
   PRAGMA secure_delete = ON;
   PRAGMA temp_store = MEMORY;
   CREATE TABLE IF NOT EXISTS secret (id INTEGER PRIMARY KEY, box BLOB NOT NULL) STRICT;
+  CREATE TABLE IF NOT EXISTS spare_secret (id INTEGER PRIMARY KEY, box BLOB NOT NULL) STRICT;
 `;
 
 export class InboxFile extends SqliteFile {
@@ -28,7 +31,9 @@ export class InboxFile extends SqliteFile {
       this.repairWhenDamaged(() => undefined);
       // The inbox has its own secret, so replacing the account's keys requires resealing only that secret.
       const candidates = [person, ...(person.former ?? [])].map(({ root, id }) => draftKeys(root, id));
-      const [row] = this.all<{ box: Uint8Array }>('SELECT box FROM secret');
+      const [row] = SECRET_TABLES.flatMap((table) =>
+        this.all<{ box: Uint8Array }>(`SELECT box FROM ${table}`),
+      );
       const secret = row === undefined ? randomBytes(32) : unsealFile(candidates, SECRET_NAME, row.box);
       this.#sealedSecret = sealFile(draftKeys(person.root, person.id), SECRET_NAME, secret);
       this.saveSecret();
@@ -40,7 +45,8 @@ export class InboxFile extends SqliteFile {
   }
 
   saveSecret(): void {
-    this.run('INSERT OR REPLACE INTO secret VALUES (1, ?)', this.#sealedSecret);
+    for (const table of SECRET_TABLES)
+      this.run(`INSERT OR REPLACE INTO ${table} VALUES (1, ?)`, this.#sealedSecret);
   }
 
   /** Runs `work` in a new transaction, or in the current one if there is one. */

@@ -66,7 +66,7 @@ it('loses only the HL7 messages on a damaged page, holds them for staff, and tak
         return bytes ? Buffer.from(bytes).toString() : [];
       });
     const lost = texts.filter((text) => !bodies().includes(text));
-    const expected = { bodies: rowsOn(page, texts.length), secret: texts.length }[page.name] ?? 0;
+    const expected = page.name === 'bodies' ? rowsOn(page, texts.length) : 0;
     expect(lost, page.name).toHaveLength(expected);
     // SQLite cannot notice damage to the last page of a long row. The feed holds a message that it cannot decrypt.
     const isUnnoticed = page.pagetype === 'overflow' && inbox.file.damagedCopy === undefined;
