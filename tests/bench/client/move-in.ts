@@ -1,6 +1,8 @@
 /**
  * Moves generated charts in with `phr import --team` on four real nodes, kills the command twice, and checks that
  * nothing is doubled and that another clinic finds everybody by name. The argument is the number of charts.
+ *
+ * More than 200 charts would wait for the hourly limit on duplicate checks, so it is lifted for these nodes.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -10,6 +12,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { sleep } from '#base';
 import { recoveryCodeOf, toHex } from '#crypto';
+import { HourlyRateLimit } from '../../../node/services/hourly-rate-limit.ts';
+import { BULK_CHECKS_PER_HOUR } from '../../../node/services/identity-oracle.ts';
 import { foundTeam } from '../../../scripts/devnet/found-team.ts';
 import { genesisFile } from '../../../scripts/devnet/prepare.ts';
 import { FourNodes, NODE_NAMES } from '../../e2e/support/four-nodes.ts';
@@ -18,6 +22,12 @@ import { chartAt, identityAt, writeBundle } from '../../unit/cli/practice-export
 const CHARTS = Number(process.argv[2] ?? 200);
 const SEARCHES_PER_DOCTOR = 20;
 const PHR = join(import.meta.dirname, '../../../cli/main.ts');
+
+if (CHARTS > 200) {
+  HourlyRateLimit.prototype.take = () => true;
+  const hours = Math.ceil(CHARTS / BULK_CHECKS_PER_HOUR) - 1;
+  console.log(`The hourly limit is lifted. With it, the last round would begin after ${hours} hours.`);
+}
 
 const nodes = await FourNodes.open('move-in', 25_600);
 const cwd = join(nodes.dataDir, '..');
@@ -61,6 +71,7 @@ async function run(label: string, killAfter = Infinity): Promise<string> {
     phr: after.phr - before.phr,
   };
   console.log(label, JSON.stringify({ exit: child.exitCode, blocks, ...seconds }), out);
+  assert.equal(child.exitCode, killAfter < Infinity ? null : 0);
   return out;
 }
 

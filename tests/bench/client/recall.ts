@@ -43,7 +43,7 @@ const processorSeconds = (since: NodeJS.CpuUsage): number => {
   return Math.round((user + system) / 1e4) / 100;
 };
 
-async function measure(run: string, doctor: PhrClient): Promise<void> {
+async function measure(run: string, doctor: PhrClient, changed: number): Promise<void> {
   const start = process.cpuUsage();
   let firstRow: number | undefined;
   const { rows, opened, total, complete } = await doctor.recall(QUERY, {
@@ -51,6 +51,7 @@ async function measure(run: string, doctor: PhrClient): Promise<void> {
   });
   assert(complete && rows.length === Math.ceil(total / DIABETIC_EVERY / 2));
   console.log({ run, charts: total, opened, rows: rows.length, firstRow, seconds: processorSeconds(start) });
+  assert.equal(opened, changed);
 }
 
 for (const charts of process.argv.length > 2 ? process.argv.slice(2).map(Number) : [200, 2_000]) {
@@ -61,7 +62,7 @@ for (const charts of process.argv.length > 2 ? process.argv.slice(2).map(Number)
   const listing = process.cpuUsage();
   await doctor.patients();
   console.log({ run: 'list of patients', seconds: processorSeconds(listing) });
-  await measure('first', doctor);
-  for (const patient of patients.slice(0, CHANGED)) await gp.createResource(condition('J45'), { patient });
-  await measure('again', doctor);
+  await measure('first', doctor, charts);
+  for (const patient of patients.slice(-CHANGED)) await gp.createResource(condition('J45'), { patient });
+  await measure('again', doctor, CHANGED);
 }

@@ -242,7 +242,7 @@ describe('identity tags', () => {
   test('erasing a patient removes her identity tags, so she is no longer found and can register again', async () => {
     const pia = await approveChecked('pia', 0, identity);
     const approval = network.chain.map(({ block }) => block).at(-1)!;
-    const { identifiers } = await administrators[0]!.identities.check(await apply('pia again', 0), identity);
+    const identifiers = readIdentifiers((key) => network.state.get(key), pia);
     expect(identifiers).toHaveLength(4);
     const found = await administrators[1]!.identities.check(await apply('pia in the east', 1), identity);
     expect(found.matches.map(({ person, basis }) => [toHex(person), basis])).toEqual([
