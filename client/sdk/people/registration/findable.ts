@@ -19,6 +19,7 @@ import { Consortium } from '../../network/consortium/consortium.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
+import { tolerateFailure } from '../../network/transport/tolerate-failure.ts';
 import { identityInputs, type Identity } from './identity-input.ts';
 import { IdentityLookup, type TaggedCheck } from './identity-lookup.ts';
 import type { Findability } from './identity-matching.ts';
@@ -38,6 +39,15 @@ export interface Registration {
   /** The result of a check that the caller ran. Without any, `profile` is checked. */
   readonly identifiers?: readonly Uint8Array[] | undefined;
   readonly checked?: ProfileCheck;
+}
+
+/** The part of `client.details` that a correction needs. */
+export interface Surnames {
+  status(
+    patient: Uint8Array,
+    options?: CallOptions,
+  ): Promise<{ readonly search: string | null; readonly current: { readonly family?: string } }>;
+  confirm(patient: Uint8Array, family: string, options?: CallOptions): Promise<void>;
 }
 
 export const NOT_CHECKED: ProfileCheck = { tags: [], identifiers: [], matches: [], unchecked: [] };
@@ -122,10 +132,12 @@ export async function registerFindable(
 
 /**
  * Corrects a patient's details through `submit`, which keeps her tags if it is given null. A former surname keeps finding
- * her. A wrong given name or date of birth does not, because it may be her twin's.
+ * her. A wrong given name or date of birth does not, because it may be her twin's. A surname that the desk has changed
+ * is tagged again with the corrected details.
  */
 export async function correctFindable(
   connection: Connection,
+  surnames: Surnames,
   registration: Registration & { readonly profile: NamedProfile; readonly before: NamedProfile | null },
   submit: (identifiers: readonly Uint8Array[] | null) => Promise<Submitted>,
   options: CallOptions,
@@ -148,16 +160,23 @@ export async function correctFindable(
   const held = await readTags(connection, patient, options);
   const isRenamed = before !== null && !isSame;
   const isSurname = isRenamed && nameInput({ ...before, family: profile.family }) === nameInput(profile);
+  const isDropped = isRenamed && before.family === profile.family && held.aliases.length > 0;
+  const changed = isDropped ? await surnames.status(patient, options) : undefined;
   if (isRenamed) {
     const change = isSurname ? { add: held.identifiers } : { drop: held.aliases };
     await changeAliases(connection, { patient, ...change }, options);
   }
-  return await registerFindable(
+  const corrected = await registerFindable(
     connection,
     { ...registration, ...(checked && { checked }) },
     submit,
     options,
   );
+  const { family = profile.family } = changed?.search === 'done' ? changed.current : {};
+  // If this fails, her registration asks for the surname to be confirmed.
+  if (family !== profile.family)
+    await surnames.confirm(patient, family, options).catch(tolerateFailure(options));
+  return corrected;
 }
 
 /** The result of a registration that needed no check. */

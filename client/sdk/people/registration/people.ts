@@ -285,7 +285,7 @@ export class People {
     const isKept = isOwn || options.identifiers === null;
     const before = isKept ? profile : await readableProfile(this.#client(), person, options);
     const correction = { patient: id, profile, before, identifiers: options.identifiers ?? undefined };
-    return await correctFindable(this.#connection, correction, submit, options);
+    return await correctFindable(this.#connection, this.#client().details, correction, submit, options);
   }
 
   /** Refuses an application; the reason is sealed to the applicant. */

@@ -62,7 +62,8 @@ export class Details {
    *
    * @example
    * await receptionist.details.change(patient, { family: 'Lind', phone: '+47 22 55 01 02' });
-   * @throws ClientError `input-invalid`; `refused` for anybody else, and (`details-waiting`) while eight changes wait
+   * @throws ClientError `input-invalid`; `refused` for anybody else, and (`details-waiting`) while eight changes wait;
+   * `no-access` (`roster-key`) until her team's key is renewed after a departure
    */
   async change(patient: Uint8Array, change: DetailsChange, options: CallOptions = {}): Promise<void> {
     await (await load()).changeDetails(this.#context(), patient, change, options);

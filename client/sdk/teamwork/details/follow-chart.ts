@@ -1,6 +1,14 @@
 /** A key holder's part in a change of details: it applies requests to the chart, and publishes what the chart then says. */
 import { equalBytes, toHex } from '#crypto';
-import { readCare, readPerson, runningPeriods, standing, worksFor } from '#consensus/ledger';
+import {
+  findMember,
+  readCare,
+  readPerson,
+  readTeam,
+  runningPeriods,
+  standing,
+  worksFor,
+} from '#consensus/ledger';
 import {
   appliedRequestOf,
   typedDetailsOf,
@@ -20,6 +28,7 @@ import type { Hit } from '../../records/search/search.ts';
 import { tryParseResource } from '../../records/store/resource-record.ts';
 import { createResource } from '../../records/store/resources.ts';
 import type { UploadInit } from '../../records/store/seal-and-upload.ts';
+import { isWorking } from '../teams/last-care.ts';
 import { detailsOf, isSameDetails, type PatientDetails } from '../teams/patient-details.ts';
 import type { DetailsContext } from './details.ts';
 import { isSameIdentity, tryTagName, untagged, type Tagging } from './name-search.ts';
@@ -49,17 +58,40 @@ export async function syncDetails(
   if (!hasKeys) return { isChanged: false, isDone: false };
   const list = await readNotes(connection, patient, options);
   const opened = await Promise.all(list.waiting.map((note) => openContent(context, patient, note, options)));
-  const requests = list.waiting.flatMap((note, i) =>
-    opened[i] ? { note, change: opened[i].change ?? {} } : [],
+  // A copy settles all earlier requests, so none may overtake one that another team has yet to apply.
+  const others = opened.includes(undefined) ? await otherTeamsAtWork(context, patient, options) : [];
+  const held = list.waiting.findIndex(
+    ({ teams }, i) => !opened[i] && teams.some(({ id }) => others.includes(id)),
   );
-  if (requests.length > 0) {
-    const isChanged = await applyRequests(context, patient, requests, list, options);
-    return { isChanged, isDone: list.isWhole };
+  const requests = list.waiting
+    .slice(0, held < 0 ? undefined : held)
+    .flatMap((note, i) => (opened[i] ? { note, change: opened[i].change ?? {} } : []));
+  if (list.waiting.length > 0) {
+    const isChanged = requests.length > 0 && (await applyRequests(context, patient, requests, list, options));
+    return { isChanged, isDone: list.isWhole && held < 0 };
   }
-  if (list.waiting.length > 0) return { isChanged: false, isDone: list.isWhole };
   const isListed = await updateRosters(context, patient, list, options);
   const isTagged = await finishTags(context, patient, list, options);
   return { isChanged: false, isDone: list.isWhole && isListed && isTagged };
+}
+
+/** The hex ids of the teams that have her full record and a working member, other than the caller's. */
+function otherTeamsAtWork(
+  { connection: { keys, state } }: DetailsContext,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<string[]> {
+  return followState(
+    state,
+    (get, block) =>
+      runningPeriods(readCare(get, patient), block.timeMs)
+        .filter(({ team, scope }) => scope === 'full' && !findMember(get, team, keys.id))
+        .filter(({ team }) =>
+          readTeam(get, team)?.members.some(({ person }) => isWorking(get, person, block)),
+        )
+        .map(({ team }) => toHex(team)),
+    options,
+  );
 }
 
 /** Writes one version for all requests. An invalid one is passed over, or it would block every later change. */

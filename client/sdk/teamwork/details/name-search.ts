@@ -1,20 +1,12 @@
 /** The identity tags by which other institutions find a patient under a changed surname. */
 import { toHex } from '#crypto';
-import {
-  ALIAS_HOLDERS_MAX,
-  ALIASES_MAX,
-  DETAIL_NOTES_MAX,
-  readIdentifiers,
-  readPerson,
-  STATE,
-} from '#consensus/ledger';
+import { ALIAS_HOLDERS_MAX, ALIASES_MAX, DETAIL_NOTES_MAX, STATE } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { uniqueIds } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { throwIfAborted, type CallOptions } from '../../network/transport/call-options.ts';
-import { identityOf, without } from '../../people/registration/findable.ts';
-import { IdentityLookup } from '../../people/registration/identity-lookup.ts';
+import { checkProfile, readTags, without } from '../../people/registration/findable.ts';
 import type { PatientDetails } from '../teams/patient-details.ts';
 import type { NameSearch, NewNote, NoteList } from './notes.ts';
 
@@ -32,14 +24,13 @@ export async function tagName(
   details: PatientDetails,
   options: CallOptions,
 ): Promise<Tagging> {
-  const { id } = connection.keys;
-  const { present, role } = await followState(
-    connection.state,
-    (get) => ({ present: readIdentifiers(get, patient), role: readPerson(get, id)?.role }),
-    options,
-  );
-  const about = { applicant: role === 'administrator' ? patient : id, patient };
-  const { tags } = await new IdentityLookup(connection).check(about, identityOf(details), options);
+  const { tags, failure } = await checkProfile(connection, { patient, profile: details }, options);
+  if (tags.length === 0)
+    throw (
+      failure ??
+      new ClientError('input-invalid', { what: 'a search needs an open record with a date of birth' })
+    );
+  const { identifiers: present } = await readTags(connection, patient, options);
   // A move or a correction drops the tags of her profile, so they are kept too.
   return {
     search: { state: 'done', tags: tags.map((tag) => toHex(tag)) },

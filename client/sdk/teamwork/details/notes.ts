@@ -25,8 +25,10 @@ import {
   rulesAt,
   runningPeriods,
   STATE,
+  type CarePeriod,
+  type Get,
 } from '#consensus/ledger';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import {
   fetchNoteBlock,
   findBox,
@@ -35,6 +37,7 @@ import {
   openNote,
   sealToEach,
 } from '../../keys/sealed-note.ts';
+import { readTeamRoster } from '../../keys/team-keys/team-roster.ts';
 import { uniqueBy } from '../../network/collections.ts';
 import type { Connection } from '../../network/connection.ts';
 import { readProfileReaders } from '../../network/consortium/roster.ts';
@@ -209,7 +212,10 @@ export interface NewNote extends Pick<Heading, 'kind' | 'through' | 'search'> {
   readonly add: readonly Uint8Array[];
 }
 
-/** Seals a note to the patient, her doctors in charge, her teams with the full record and her administrators, and sends it. */
+/**
+ * Seals a note to the patient, her doctors in charge, her teams with the full record and her administrators, and sends it. A
+ * team is left out while somebody who has left may hold its key.
+ */
 export async function sendNote(
   connection: Connection,
   patient: Uint8Array,
@@ -221,11 +227,7 @@ export async function sendNote(
     state,
     (get, { timeMs }) => ({
       people: [patient, keys.id, ...readCustodians(get, patient)].flatMap((id) => readPerson(get, id) ?? []),
-      teams: runningPeriods(readCare(get, patient), timeMs).flatMap(({ team: id, scope }) => {
-        const keyNumber = scope === 'full' ? readTeam(get, id)?.keyNumber : undefined;
-        const key = keyNumber === undefined ? undefined : readTeamKey(get, id, keyNumber);
-        return key && keyNumber !== undefined ? { id, keyNumber, keys: { seal: key.seal } } : [];
-      }),
+      teams: fullPeriods(get, patient, timeMs).flatMap(({ team }) => teamReader(get, team) ?? []),
     }),
     options,
   );
@@ -244,4 +246,34 @@ export async function sendNote(
   });
   const note = await blocks.putRaw(block, options);
   await submission.submit('person.details', { patient, note, add, drop: [] }, options);
+}
+
+const fullPeriods = (get: Get, patient: Uint8Array, timeMs: number): CarePeriod[] =>
+  runningPeriods(readCare(get, patient), timeMs).filter(({ scope }) => scope === 'full');
+
+function teamReader(get: Get, id: Uint8Array) {
+  const found = readTeamRoster(get, id, []);
+  if (found === undefined || found.needsNewKey) return undefined;
+  const { keyNumber } = found.team;
+  const key = readTeamKey(get, id, keyNumber);
+  return key && { id, keyNumber, keys: { seal: key.seal } };
+}
+
+/** @throws ClientError `no-access` (`roster-key`) if the team that has her longest could not open a request */
+export async function requireReader(
+  { state }: Connection,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<void> {
+  const isLeftOut = await followState(
+    state,
+    (get, { timeMs }) => {
+      const periods = fullPeriods(get, patient, timeMs);
+      const lastMs = Math.max(...periods.map(({ untilMs }) => untilMs ?? Infinity));
+      const last = periods.find(({ untilMs }) => (untilMs ?? Infinity) === lastMs);
+      return last !== undefined && teamReader(get, last.team) === undefined;
+    },
+    options,
+  );
+  if (isLeftOut) throw errorFor('roster-key');
 }

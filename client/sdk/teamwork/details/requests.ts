@@ -22,7 +22,7 @@ import { withFamily, type PatientDetails } from '../teams/patient-details.ts';
 import type { DetailsContext, DetailsStatus } from './details.ts';
 import { openChartDetails } from './follow-chart.ts';
 import { formerTags, tagName, tryTagName, untagged, type Tagging } from './name-search.ts';
-import { openContent, readNotes, sendNote, type NoteList } from './notes.ts';
+import { openContent, readNotes, requireReader, sendNote, type NoteList } from './notes.ts';
 
 export async function changeDetails(
   context: DetailsContext,
@@ -35,6 +35,7 @@ export async function changeDetails(
   const role = await readRole(context, patient, options);
   if (role.hasKeys) return void (await client.chart({ patient }).setDetails(change, options));
   requireDesk(role);
+  await requireReader(connection, patient, options);
   const list = await readNotes(connection, patient, options);
   await requireRoom(context, patient, list, options);
   const family = change.family?.trim();

@@ -123,7 +123,7 @@ export function isLastCarer(get: Get, patient: Uint8Array, leaving: Uint8Array, 
 }
 
 /** An entry that is not proven yet counts as working, so that `followState` proves one member instead of all. */
-function isWorking(get: Get, id: Uint8Array, moment: Moment): boolean {
+export function isWorking(get: Get, id: Uint8Array, moment: Moment): boolean {
   const person = readPerson(get, id);
   return person === undefined || (person.status === 'active' && isMember(get, person.home, moment));
 }

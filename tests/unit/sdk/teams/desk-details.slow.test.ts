@@ -3,8 +3,9 @@ import { beforeAll, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { DETAIL_NOTES_MAX, STATE } from '#consensus/ledger';
 import { appliedRequestOf, typedDetailsOf } from '#client/clinical';
-import { knownPatients, updateOwner } from '#client/sdk';
+import { ClientError, knownPatients, updateOwner } from '#client/sdk';
 import { catchUpDetails } from '../../../../client/sdk/teamwork/details/catch-up.ts';
+import { checkDischarge } from '../../../../client/sdk/teamwork/worklist/discharge.ts';
 import { identityOf, refused, Scene } from '../moves/scene.ts';
 import { registerAndApprove } from '../support/clinic.ts';
 import { eraseAccount } from '../support/erasure.ts';
@@ -260,6 +261,76 @@ it('forgets a surname that only a correction of the profile has replaced', async
   expect(await found(wrong, ['Aune', 'Tune'])).toEqual(['Aune', 'Tune']);
   await s.north.admin.details.forgetFormerNames(wrong.patient);
   expect(await found(wrong, ['Aune', 'Tune'])).toEqual(['Tune']);
+});
+
+it('lets no later team pass over a request that it cannot open, unless its readers have gone', async () => {
+  const { north, east } = s;
+  const { patient, card } = await s.enrol('Nina', { profile: { family: 'Bakke' } });
+  await desk.details.change(patient, { family: 'Haug', phone: '555 0108' });
+  await wardDesk.carePeriods.admit({ card, team: east.team });
+  await wardDesk.details.change(patient, { phone: '555 0109' });
+  await fresh(east.doctor).details.sync(patient);
+  expect(typedDetailsOf(await shown(patient))).toMatchObject({ family: 'Haug', phone: '555 0109' });
+
+  await wardDesk.carePeriods.end(patient, east.team);
+  await desk.details.change(patient, { address: '3 Mill Lane' });
+  await north.doctor.carePeriods.setHomeTeam({ patient, card, team: east.team });
+  await wardDesk.details.change(patient, { phone: '555 0110' });
+  expect(typedDetailsOf(await shown(patient, east.doctor))).toMatchObject({ phone: '555 0110' });
+});
+
+it('seals nothing to a key that a former member holds, and outlasts new keys and a suspension', async () => {
+  const { south, network } = s;
+  const southDesk = await receptionist(s, 'south desk', south);
+  const hire = async (name) => {
+    const one = await registerAndApprove(network, name, 'doctor', south.node);
+    await south.doctor.teams.addMembers(south.team, [one.keys.id]);
+    return one;
+  };
+  const leaver = await hire('leaver');
+  const { patient } = await s.enrol('Oda', {}, south);
+  const scope = { watchers: [south.team], family: [] };
+  await southDesk.details.change(patient, { phone: '555 0112' });
+  await south.admin.teams.removeMember(south.team, leaver.keys.id);
+  await refused('roster-key', southDesk.details.change(patient, { address: 'A refuge' }));
+  await south.doctor.teams.renewKey(south.team);
+  const newcomer = await hire('newcomer');
+  await catchUpDetails(newcomer, scope, network.height, {});
+  expect(await southDesk.details.status(patient)).toMatchObject({ isWaiting: false });
+
+  await southDesk.details.change(patient, { address: 'A refuge' });
+  await south.admin.people.suspend(southDesk.keys.id);
+  await south.doctor.teams.renewKey(south.team);
+  await catchUpDetails(newcomer, scope, network.height, {});
+  expect(await south.admin.details.status(patient)).toMatchObject({ isWaiting: false });
+  expect(typedDetailsOf(await shown(patient, south.partner))).toMatchObject({
+    phone: '555 0112',
+    address: 'A refuge',
+  });
+});
+
+it('keeps finding a changed surname after a correction of the date of birth', async () => {
+  const una = await s.enrol('Una', { profile: { family: 'Foss' } });
+  await desk.details.change(una.patient, { family: 'Myhre' });
+  await s.north.doctor.details.sync(una.patient);
+  const profile = { ...una.profile, birthDate: '1955-05-25' };
+  await s.north.admin.people.correct(una.patient, profile);
+  expect(await found({ ...una, profile }, ['Foss', 'Myhre'])).toEqual(['Foss', 'Myhre']);
+  expect(await found(una, ['Foss', 'Myhre'])).toEqual([]);
+});
+
+it('checks the last discharge although a change cannot be applied', async () => {
+  const { east } = s;
+  const { patient } = await s.enrol('Pia', { stay: true }, east);
+  await wardDesk.details.change(patient, { phone: '555 0113' });
+  const doctor = fresh(east.doctor);
+  vi.spyOn(doctor.details, 'sync').mockRejectedValue(
+    new ClientError('not-found', { what: 'personal details' }),
+  );
+  expect(await checkDischarge(doctor, patient, east.team, {})).toMatchObject({
+    isLastCare: true,
+    complete: false,
+  });
 });
 
 it('writes nothing that release 0.10.0 cannot read before rules version 8', async () => {
