@@ -101,6 +101,7 @@ async function open(path, role = 'doctor') {
     categories: ['vital-signs'],
     periods: [],
     others: [],
+    otherTerms: [],
     treatment: { categories: ['vital-signs'], withheld: [] },
   });
   await signIn({ role, state: 'active' });

@@ -198,7 +198,7 @@ it.each([
 
 it('a stopped share does not say that it lasts until its planned end', async () => {
   const terms = { home: 'North', purpose: 'TREAT', message: '', issuerContact: '', others: [], periods: [] };
-  worker.answer('doctor.getSharedGrant', { ...share, ...terms, state: 'revoked' });
+  worker.answer('doctor.getSharedGrant', { ...share, ...terms, otherTerms: [], state: 'revoked' });
   await show(SharedPage, { parameters: {} });
   const line = textOf(
     screen.getByText(t('sharing.state.revoked'), { exact: false, selector: 'summary, summary *' }),

@@ -74,7 +74,7 @@ describe('every form', () => {
     // Settings and decisions about accounts.
     /^administrator\/|^team\/settings/,
     // Searches and chosen files.
-    /^record\/record-list|^patient\/(import\/|download-period)/,
+    /^record\/record-list|^doctor\/recall|^patient\/(import\/|download-period)/,
     // The shared wrapper of the forms that keep a draft.
     /^common\/draft-form/,
   ];

@@ -127,7 +127,7 @@ it.each([
 ])('names the proxies once, %s', async (_, others, count, isInLine) => {
   const institutions = Array.from({ length: count }, (__, i) => `n${i + 10}`);
   const receipts = [{ name: 'receipt', institutions }];
-  worker.answer('doctor.getSharedGrant', { ...share, others });
+  worker.answer('doctor.getSharedGrant', { ...share, others, otherTerms: [] });
   worker.answer('doctor.watchOpenings', { count: 1, height: 1, receipts, liars: [], refusals: [] });
   await show(SharedPage, { parameters: { grant: 'g' } });
   expect(textOf(document.querySelector('summary')).includes('opened through n10, n11, n12')).toBe(isInLine);

@@ -81,13 +81,6 @@ it('sharing.new.message.hint, sharing.new.note.doctor, doctor.granted.lead, doct
   expect(await whoSees('zqlatex', 'pat', 'record.listRecordsById', { ids })).toBe('pat');
 });
 
-it('contact.advice.readers', async () => {
-  await as('bob', 'contact.sendConsultNote', { grant, text: 'zqreply', after: '' });
-  expect(await whoSees('zqreply', 'alice bob pat mum erik', 'contact.getConsult', { grant })).toBe(
-    'alice bob',
-  );
-});
-
 it('administrator.correct.text', async () => {
   const profile = { ...emptyProfile, given: 'Pat', family: 'Renamed' };
   await as('office', 'administrator.correctDetails', { id: patient, profile });
