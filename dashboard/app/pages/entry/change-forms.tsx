@@ -66,35 +66,32 @@ interface Quoted {
   name: string;
   /** False if the writer must type the name, or cut it out of a row's prose. */
   isKnown: boolean;
-  /** One of these must contain a typed name, or the change would apply to nothing. */
-  texts: readonly Phrase[];
+  /** One of these must contain a typed name, or the change would apply to nothing. Undefined while they are not all known. */
+  texts: readonly Phrase[] | undefined;
 }
 
 const NOT_QUOTED: Quoted = { name: '', isKnown: true, texts: [] };
 
+/** The form does not wait for the lists, so that its draft also opens when they cannot be read. */
 function NamedChange(props: Props) {
   const state = useCall('record.getKeyInformation', props.chart.chartRef);
-  return (
-    <CallResult state={state}>
-      {({ sections }) => {
-        const lines = sections.flatMap(({ section, lines: own }) => (section.startsWith('drugs') ? own : []));
-        const texts = lines.flatMap(
-          ({ isItem, text, table }) => table?.rows.flatMap(({ cells }) => cells) ?? (isItem ? [text] : []),
-        );
-        return <ChangeForm {...props} quoted={{ name: '', isKnown: false, texts }} />;
-      }}
-    </CallResult>
-  );
+  const view = state.kind === 'ready' && state.value.banner.gap === null ? state.value : undefined;
+  const texts = view?.sections
+    .flatMap(({ section, lines }) => (section.startsWith('drugs') ? lines : []))
+    .flatMap(
+      ({ isItem, text, table }) => table?.rows.flatMap(({ cells }) => cells) ?? (isItem ? [text] : []),
+    );
+  return <ChangeForm {...props} quoted={{ name: '', isKnown: false, texts }} />;
 }
 
 function nameErrors(name: string, quoted: Quoted): FieldError[] {
   if (quoted.isKnown) return [];
   if (name.trim() === '') return [{ field: 'name', text: t('entry.name.missing') }];
   // Each part of "Aspirin/dipyridamole" is a name too.
-  const isNamed = quoted.texts.some(
+  const isNamed = quoted.texts?.some(
     (text) => isSaidIn(text, name) || isSaidIn(formatPhrase(text).replaceAll('/', ' '), name),
   );
-  return fieldErrorIf(!isNamed, 'name', t('entry.change.name.unknown'));
+  return fieldErrorIf(isNamed === false, 'name', t('entry.change.name.unknown'));
 }
 
 type FormProps = Props & { entry?: RecordView; quoted: Quoted };

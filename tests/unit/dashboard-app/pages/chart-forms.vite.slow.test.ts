@@ -6,6 +6,7 @@ import { DateField } from '../../../../dashboard/app/design/index.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { DraftForm } from '../../../../dashboard/app/pages/common/draft-form.tsx';
 import { AppointmentForm } from '../../../../dashboard/app/pages/entry/appointment-form.tsx';
+import { StopForm } from '../../../../dashboard/app/pages/entry/change-forms.tsx';
 import { ResultForm } from '../../../../dashboard/app/pages/entry/chart-entry-forms.tsx';
 import { AllergyForm, MedicineForm } from '../../../../dashboard/app/pages/entry/key-information-forms.tsx';
 import { ObservationsForm } from '../../../../dashboard/app/pages/entry/observations-form.tsx';
@@ -175,4 +176,21 @@ it("a lock keeps a doctor's conversations open", async () => {
   const link = screen.getByRole('link', { name: /Erna/ });
   await lock();
   expect(screen.getByRole('link', { name: /Erna/ })).toBe(link);
+});
+
+it.each([
+  ['Ramipril', null, false],
+  ['Ramapril', null, true],
+  ['Ramapril', 'coming', false],
+  ['Ramapril', 'failed', false],
+])('a stop of %s, with the gap %s in the lists, is refused: %s', async (name, gap, isRefused) => {
+  const sections = [{ section: 'drugs-quoted', lines: [{ isItem: true, text: 'Ramipril 5 mg' }] }];
+  if (gap === 'failed') worker.fail('record.getKeyInformation', 'unreachable');
+  else worker.answer('record.getKeyInformation', { banner: { gap }, sections });
+  await signIn({ role: 'doctor' });
+  await show(StopForm, { chart, record: '', row: '' });
+  await fill(document.getElementById('name'), name);
+  await submit();
+  expect(textOf()).toContain(t('entry.change.reason.missing'));
+  expect(textOf().includes(t('entry.change.name.unknown'))).toBe(isRefused);
 });
