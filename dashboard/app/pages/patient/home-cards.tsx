@@ -136,7 +136,7 @@ function Readings({ latest, base }: { latest: Latest; base: string }) {
         {(view) => (
           <>
             <LeftOutNotice proof={view.proof} />
-            <Vitals view={view} base={base} mayAdd />
+            <Vitals view={view} base={base} mayAdd withChange />
             {latest.wider?.kind === 'failed' ? <LatestCoverage latest={latest} view={view} /> : null}
           </>
         )}
