@@ -25,11 +25,12 @@ export async function acknowledgementOf(
   textOf: (note: OpenedRecord) => Promise<string>,
 ): Promise<AcknowledgementView | undefined> {
   const { client, options } = chart;
-  const { recordId } = originalOf(hit);
+  const { recordId, timeMs: sinceMs } = originalOf(hit);
   const { get } = await client.read([stateKeys.acknowledgement(recordId)], options);
   const found = readAcknowledgement(get, recordId);
   if (found === undefined) return undefined;
-  const { hits } = await findHits(chart, { keywords: [commentKeyword(recordId)] });
+  // A comment follows its result. Without `sinceMs`, the search would fetch the chart's whole log.
+  const { hits } = await findHits(chart, { keywords: [commentKeyword(recordId)], sinceMs });
   const notes = await openHits(
     allowingGaps(chart),
     hits.filter((one) => !isReplaced(one)).toSorted((a, b) => a.height - b.height),
