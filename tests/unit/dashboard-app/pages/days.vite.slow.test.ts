@@ -168,7 +168,9 @@ describe.each([
   it("lists a device's urgent pulse under the day of the faint at that hour", async () => {
     const faintMs = Date.parse(at(isEast ? '07T09:00' : '07T13:00'));
     const startMs = faintMs - (faintMs % (24 * HOUR_MS));
-    const values = Array.from({ length: 24 }, (_, i) => (startMs + i * HOUR_MS === faintMs ? 190 : 70));
+    const values = Array.from({ length: 24 }, (_, i) =>
+      startMs + i * HOUR_MS === faintMs ? 190 : i === 0 ? 110 : 70,
+    );
     const pulses = measureSamples(
       HEART_RATE,
       { startMs, periodMs: HOUR_MS, values },
@@ -192,7 +194,7 @@ describe.each([
     const days = [...document.querySelectorAll('h2.day')].map((one) => textOf(one.parentElement));
     expect(days).toEqual([
       expect.stringMatching(/^Tue 07-Jan-2025.*Faint.*70–190.*Urgent/),
-      expect.stringMatching(/^Mon 06-Jan-2025(?!.*(190|Urgent)).*70/),
+      expect.stringMatching(/^Mon 06-Jan-2025(?!.*(190|Urgent)).*70–110.*high/i),
     ]);
   });
 });
