@@ -1,6 +1,6 @@
 import { MINUTE_MS } from '#base';
 import { conceptsOf, labelOf } from '../fhir-versions/conversion.ts';
-import { at, numberOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, codingsOf, numberOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { BEFORE_CHANGE, unsaidNarrative } from './outdated-narrative.ts';
 
 /** The values of the appointment form; blank fields are empty strings. */
@@ -97,12 +97,14 @@ const targetOf = (
 ): JsonObject | undefined =>
   objectsOf(contained).find(({ id }) => `#${textOf(id)}` === at(actor, 'reference')) ?? resolve?.(actor);
 
-const actorTypeOf = ({ actor }: JsonObject, target: JsonObject | undefined): string => {
+const actorTypeOf = ({ actor, type }: JsonObject, target: JsonObject | undefined): string => {
   const reference = textOf(at(actor, 'reference'));
   const named =
     textOf(target?.['resourceType'] ?? at(actor, 'type')) ??
     /(?:^|\/)([A-Z][A-Za-z]+)\/[^/]+(?:\/_history\/[^/]+)?$/.exec(reference ?? '')?.[1];
-  return named ?? (reference === undefined ? '' : 'unknown');
+  if (named !== undefined || reference !== undefined) return named ?? 'unknown';
+  const isPlace = codingsOf(type).some(({ code }) => code === 'LOC');
+  return isPlace ? 'Location' : '';
 };
 
 /** The patient's refusal answered the earlier booking. Left in place, it would keep the new one off her list. */
@@ -111,6 +113,16 @@ const withoutRefusal = (one: JsonObject, type: string): JsonObject =>
     ? { ...one, status: 'needs-action' }
     : one;
 
+/** The first participant of these types. A practitioner precedes the others, of whom one with only a name may be a room. */
+function findActor(
+  participants: readonly JsonObject[],
+  types: readonly string[],
+  typeOf: (participant: JsonObject) => string,
+): JsonObject | undefined {
+  const matching = participants.filter((one) => types.includes(typeOf(one)));
+  return matching.find((one) => typeOf(one).startsWith('Practitioner')) ?? matching[0];
+}
+
 /** The form edits only the first matching participant; the others are preserved. */
 function withActor(
   participants: readonly JsonObject[],
@@ -118,8 +130,12 @@ function withActor(
   display: string,
   typeOf: (participant: JsonObject) => string,
 ): JsonObject[] {
-  const index = participants.findIndex((one) => types.includes(typeOf(one)));
-  const actor = types === PLACES ? { type: 'Location', display } : { display };
+  const first = findActor(participants, types, typeOf);
+  const index = first ? participants.indexOf(first) : -1;
+  // The type stays, or the next change could take another participant for this one.
+  const isPractitioner = first !== undefined && typeOf(first).startsWith('Practitioner');
+  const type = types === PLACES ? 'Location' : isPractitioner && 'Practitioner';
+  const actor = type ? { type, display } : { display };
   const made = display === '' ? [] : [{ actor, status: 'accepted' }];
   return index === -1 ? [...participants, ...made] : participants.toSpliced(index, 1, ...made);
 }
@@ -134,8 +150,8 @@ export function toAppointmentEntry(
   const minutes = Math.round((Date.parse(end) - Date.parse(start)) / MINUTE_MS);
   const participants = objectsOf(resource['participant']);
   const nameOf = (types: readonly string[]): string => {
-    const one = participants.find((each) =>
-      types.includes(actorTypeOf(each, targetOf(each, resource, resolve))),
+    const one = findActor(participants, types, (each) =>
+      actorTypeOf(each, targetOf(each, resource, resolve)),
     );
     return textOf(at(one?.['actor'], 'display')) ?? (one && nameIn(targetOf(one, resource, resolve))) ?? '';
   };

@@ -169,6 +169,10 @@ export const hasKnownOwnModifiers = (element: JsonObject): boolean =>
 export function hasOnlyKnownModifiers(resource: JsonObject, depth = 0): boolean {
   if (depth > 8) return true;
   if (!hasKnownOwnModifiers(resource)) return false;
+  // A contained drug has no line of its own that could warn.
+  const drug = textOf(at(resource, 'medicationReference', 'reference'));
+  const contained = drug && objectsOf(resource['contained']).find(({ id }) => `#${textOf(id)}` === drug);
+  if (contained && !hasOnlyKnownModifiers(contained, depth + 1)) return false;
   return Object.entries(resource).every(
     ([member, child]) =>
       member === 'contained' ||

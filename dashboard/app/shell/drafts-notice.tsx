@@ -3,7 +3,7 @@ import { Button, Dialog, Link, Literal, Notice, Time } from '../design/index.ts'
 import { minuteText } from '../i18n/format.ts';
 import { t } from '../i18n/translate.ts';
 import { personNameText } from '../pages/common/name-text.ts';
-import { mayBeSent, typedTexts } from '../state/draft-encoding.ts';
+import { CONFIRMATION, JSON_SUFFIX, mayBeSent } from '../state/draft-encoding.ts';
 import type { ShownDraft } from '../state/tab-drafts.ts';
 import { tabDrafts } from '../state/unsaved-drafts.ts';
 import { unsavedWrites } from '../state/unsaved-writes.ts';
@@ -96,12 +96,21 @@ const Actions = ({ draft, onView }: { draft: ShownDraft; onView: () => void }) =
   </div>
 );
 
+/** The texts that a person can read without their form, also those in a group, such as titles: no ids, flags or choices. */
+const typedTexts = (stored: ShownDraft['values']): string[] =>
+  Object.entries(stored)
+    .flatMap(([field, text]): unknown[] => {
+      if (!field.endsWith(JSON_SUFFIX)) return field.includes(' ') || field === CONFIRMATION ? [] : [text];
+      return text.startsWith('{') ? Object.values(JSON.parse(text) as object) : [];
+    })
+    .filter((text): text is string => typeof text === 'string' && !/^(?:[\da-f]{64})?$/.test(text));
+
 /** Shows the text itself, because its form may be out of reach by now, as after a discharge. */
 function DraftDialog({ draft, onClose }: { draft: ShownDraft; onClose: () => void }) {
   return (
     <Dialog isOpen title={headingOf(draft)} onClose={onClose} closeLabel={t('drafts.keep')}>
-      {typedTexts(draft.values).map(([field, text]) => (
-        <p key={field} class="outbox-text">
+      {typedTexts(draft.values).map((text, i) => (
+        <p key={i} class="outbox-text">
           <Literal>{text}</Literal>
         </p>
       ))}

@@ -5,7 +5,7 @@ import type { DraftValues } from '../worker/browser-store/drafts.ts';
  * Marks a field that is stored as JSON. Strings are stored unchanged, for compatibility with earlier
  * releases.
  */
-const JSON_SUFFIX = ' json';
+export const JSON_SUFFIX = ' json';
 
 /**
  * Keys that are stored alongside the fields while a submission is unconfirmed. The id is the key's own name if
@@ -22,12 +22,6 @@ export const CONFIRMATION = 'confirmedWarning';
 
 /** Whether a draft was submitted, and no answer says what became of it. */
 export const mayBeSent = (stored: DraftValues): boolean => SENT_ID in stored && !(REJECTED in stored);
-
-/** The fields that a person can read without their form: no ids, flags or bookkeeping. */
-export const typedTexts = (stored: DraftValues): [field: string, text: string][] =>
-  Object.entries(stored).filter(
-    ([field, text]) => !field.includes(' ') && field !== CONFIRMATION && !/^(?:[\da-f]{64})?$/.test(text),
-  );
 
 /** Encodes the fields that differ from `initial`, so that an untouched default is computed afresh on restore. */
 export function encodeDraft<V extends object>(values: V, initial: V): DraftValues {

@@ -111,3 +111,24 @@ it('replaces a place and a doctor that are contained or named by a URN', () => {
     { actor: { display: 'Dr Ek' } },
   ]);
 });
+
+it.each([
+  ['beside a practitioner', {}, { type: 'Practitioner' }],
+  [
+    'in the role of a location',
+    {
+      type: [
+        { coding: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-ParticipationType', code: 'LOC' }] },
+      ],
+    },
+    {},
+  ],
+])('does not take a room that has only a name for the doctor, %s', (_, role, typed) => {
+  const room = { actor: { display: 'Room 2' }, status: 'accepted', ...role };
+  const doctor = { actor: { display: 'Dr Berg', ...typed }, status: 'accepted' };
+  const stored = { ...appointmentResource(entry, by), participant: [room, doctor] };
+  const read = toAppointmentEntry(stored)!;
+  expect(read.who).toBe('Dr Berg');
+  const changed = appointmentResource({ ...read, who: 'Dr Vogel' }, by, stored);
+  expect([changed['participant'][0], toAppointmentEntry(changed)!.who]).toEqual([room, 'Dr Vogel']);
+});

@@ -165,6 +165,12 @@ function drugOf(resource: JsonObject, context: RecordContext): Product {
   );
 }
 
+/** A medicine's drug with its strength and form. */
+export function drugPhrase(resource: JsonObject, context: RecordContext): Phrase {
+  const { name, details } = drugOf(resource, context);
+  return joinPhrases([name, ...details]);
+}
+
 /** R5's `renderedDosageInstruction`, which R4 guides carry in an extension. */
 const renderedDosage = ({ extension }: JsonObject): string =>
   objectsOf(extension)

@@ -31,7 +31,8 @@ import { notSaidIn } from '../../datatypes/repetition.ts';
 import { timingPhrases } from '../../datatypes/timing.ts';
 import { choiceText, notesPhrase } from '../../datatypes/value.ts';
 import { fastingPhrase } from '../../meaning/specimen.ts';
-import { isDoNotPerform } from '../../meaning/status.ts';
+import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
+import { hasOnlyKnownModifiers, isDoNotPerform } from '../../meaning/status.ts';
 import { NOTIFICATION } from '../../fhir/communication.ts';
 import { parseReference } from '../../identity/reference.ts';
 import { appliedRequestOf, isStated } from '../../identity/stated-details.ts';
@@ -187,9 +188,9 @@ const recommendationRule: DisplayRule = (forecast, context) => {
 const listRule: DisplayRule = (list, context) => {
   const describe = (entry: JsonObject): Phrase[] => {
     const flag = conceptName(entry['flag'], context.language);
-    return phrasesAt(entry, 'item', context, list).map((name) =>
-      isEmptyPhrase(flag) ? name : [name, ' (', flag, ')'],
-    );
+    const relative = containedRelative(entry, list, context);
+    const names = relative === undefined ? phrasesAt(entry, 'item', context, list) : [relative];
+    return names.map((name) => (isEmptyPhrase(flag) ? name : [name, ' (', flag, ')']));
   };
   const entries = objectsOf(list['entry']);
   const kept = uniquePhrases(entries.filter(({ deleted }) => deleted !== true).flatMap(describe));
@@ -205,6 +206,20 @@ const listRule: DisplayRule = (list, context) => {
     value: joinPhrases([joinPhrases([draft.value, ...kept]), removals], '; '),
   };
 };
+
+/** A relative with her conditions, if the list contains her history, which then has no line of its own. */
+function containedRelative(
+  { item }: JsonObject,
+  list: JsonObject,
+  context: RecordContext,
+): Phrase | undefined {
+  const history = textOf(at(item, 'reference'))?.startsWith('#') ? context.resolve(item, list) : undefined;
+  if (history?.resourceType !== 'FamilyMemberHistory') return undefined;
+  if (isEnteredInError(history) || !hasOnlyKnownModifiers(history)) return undefined;
+  const { statement, value = '' } = familyRule(history, context);
+  const name = joinPhrases([statement, ...notSaidIn(statement, [textOf(at(item, 'display')) ?? ''])]);
+  return isEmptyPhrase(value) ? name : [name, ' (', value, ')'];
+}
 
 const specimenRule: DisplayRule = (specimen, context) => {
   const draft = genericRule(specimen, context);

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { authorsPhrase, joinPhrases } from '#client/clinical';
 import { Button, Link, Literal, Panel, SummaryList } from '../../design/index.ts';
 import { PhoneNumber } from '../../design/phone-number.tsx';
 import { categoryName } from '../../i18n/clinical-names.ts';
@@ -6,6 +7,7 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { KeyInformationView } from '../../worker/record/key-information.ts';
+import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { formPath, type ChartLocation } from './chart-location.ts';
 
@@ -42,6 +44,17 @@ export function PersonalDetails(props: {
   );
 }
 
+/** A panel has the status among its parts. */
+const answerText = ({ value, parts, head }: ResourceDisplayView): string =>
+  formatPhrase(value) ||
+  formatPhrase(
+    joinPhrases(
+      parts.map((part) => joinPhrases([part.name, part.value], ': ')),
+      '; ',
+    ),
+  ) ||
+  formatPhrase(head);
+
 /** The search waits for a request where it would read a long chart's whole log, or involve other institutions. */
 function Smoking({ chart: { chartRef, base }, isOnRequest }: { chart: ChartLocation; isOnRequest: boolean }) {
   const [isAsked, setAsked] = useState(false);
@@ -65,10 +78,10 @@ function Smoking({ chart: { chartRef, base }, isOnRequest }: { chart: ChartLocat
           {newest.map(({ record, read }) => (
             <div key={record}>
               <a href={`${base}/records/${record}`}>
-                <Literal>{formatPhrase(read.value) || formatPhrase(read.head)}</Literal>
+                <Literal>{answerText(read)}</Literal>
               </a>
               <div class="soft small">
-                <Literal>{formatPhrase(read.time)}</Literal>
+                {formatPhrase(joinPhrases([read.time, authorsPhrase(read.author && [read.author])]))}
               </div>
               {read.mayBeOtherPatient ? <p>{formatPhrase({ word: 'other-patient' })}</p> : null}
             </div>

@@ -14,10 +14,13 @@ import {
   createRecordContext,
   isPictureNotice,
   chartEntryResource,
+  drugPhrase,
   encodeResource,
+  ENGLISH_DISPLAY_MESSAGES,
   keyInformationResource,
   mayBeWithheld,
   parseResource,
+  renderPhraseInline,
   sectionLines,
   type KeyInformationGroup,
   type RecordContext,
@@ -58,11 +61,20 @@ export interface SaveEntryInput extends RecordLocator, FormInput {
 }
 
 export async function readEntry(context: WorkerContext, input: RecordLocator): Promise<KeyInformationEntry> {
-  const entry = toKeyInformationEntry(
-    openedResource(await recordById(await requireFormAccess(context, input), input.record)),
-  );
+  const chart = await requireFormAccess(context, input);
+  const record = await recordById(chart, input.record);
+  const entry = toKeyInformationEntry(openedResource(record));
   if (entry === undefined) throw new ClientError('not-found', { what: 'entry' });
-  return entry;
+  return { ...entry, name: (await referencedDrug(chart, record)) || entry.name };
+}
+
+/** The name and strength of the Medication that an entry refers to, or ''. */
+async function referencedDrug(chart: ChartAccess, record: OpenedRecord): Promise<string> {
+  const resource = parseRecordResource(record);
+  if (resource?.['medicationReference'] === undefined) return '';
+  const { records } = await keyInformationRecords(chart);
+  const drug = drugPhrase(resource, buildDisplayContext([...new Set([...records, record])], undefined));
+  return renderPhraseInline(drug, ENGLISH_DISPLAY_MESSAGES);
 }
 
 export const openedResource = ({ resource }: OpenedRecord): Resource => parseResource(resource);
@@ -193,7 +205,11 @@ export async function saveEntry(context: WorkerContext, input: SaveEntryInput): 
   const by = authorship(context, chart);
   if (input.record !== '') {
     const before = await recordById(chart, input.record);
-    const resource = keyInformationResource(input.entry, by, openedResource(before));
+    const stored = openedResource(before);
+    // A name that is left as the form showed it keeps its Medication.
+    const isSameDrug = input.entry.name !== '' && input.entry.name === (await referencedDrug(chart, before));
+    const name = isSameDrug ? (toKeyInformationEntry(stored)?.name ?? '') : input.entry.name;
+    const resource = keyInformationResource({ ...input.entry, name }, by, stored);
     return replaceRecord(chart, before, resource, { key: input.submission, input: input.entry });
   }
   // `encodeResource` validates the resource against the schema of its type.

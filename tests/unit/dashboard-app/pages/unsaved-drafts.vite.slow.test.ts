@@ -24,6 +24,7 @@ import { CHART_FORMS } from '../../../../dashboard/app/pages/entry/chart-forms.t
 import { Workspace } from '../../../../dashboard/app/pages/entry/workspace.tsx';
 import { MessageForm } from '../../../../dashboard/app/pages/messaging/message-form.tsx';
 import { UnsavedNotice } from '../../../../dashboard/app/shell/unsaved-notice.tsx';
+import { encodeDraft } from '../../../../dashboard/app/state/draft-encoding.ts';
 import { shellDialog } from '../../../../dashboard/app/state/shell-dialog.ts';
 import { tabDrafts } from '../../../../dashboard/app/state/unsaved-drafts.ts';
 import {
@@ -150,6 +151,16 @@ describe('the notice', () => {
     await press(t('unsaved.dismiss'));
     expect(await named()).toHaveLength(1);
     expect(textOf().includes(t('drafts.sent'))).toBe(mayBeSaved);
+  });
+
+  it('shows a document’s title among the texts of its draft', async () => {
+    const values = encodeDraft({ titles: { 0: 'Echo report' }, date: '2026-03-01', kinds: ['lab'] }, {});
+    const draft = { form: 'document', id: 'd', values, label: { title: 'Add', path: BASE, patient: '' } };
+    await draftCalls['draft.save']({ signedIn: () => ({ client }) }, draft);
+    await named();
+    await press(t('drafts.view'));
+    const texts = [...screen.getByRole('dialog').querySelectorAll('.outbox-text')].map((one) => textOf(one));
+    expect(texts.toSorted()).toEqual(['2026-03-01', 'Echo report']);
   });
 
   it('still names a note after a year and 40 newer drafts, but only to its author', async () => {

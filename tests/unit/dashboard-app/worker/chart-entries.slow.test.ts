@@ -183,6 +183,35 @@ it('an allergy without a reaction keeps its severity, and is available to the me
   });
 });
 
+it.each(['#m', 'Medication/m'])(
+  'a correction shows and keeps the drug %s, with its strength',
+  async (reference) => {
+    const { maria, own, section } = await openChart();
+    const strength = { numerator: { value: 5, unit: 'mg' }, denominator: { value: 1, unit: 'mL' } };
+    const ingredient = [{ itemCodeableConcept: { text: 'Morphine' }, strength }];
+    const drug = { resourceType: 'Medication', id: 'm', code: { text: 'Oramorph' }, ingredient };
+    const taken = {
+      resourceType: 'MedicationStatement',
+      id: 's',
+      status: 'active',
+      subject: { reference: `Patient/${toHex(maria.keys.id)}` },
+      medicationReference: { reference },
+    };
+    const resources = reference === '#m' ? [{ ...taken, contained: [drug] }] : [drug, taken];
+    await maria
+      .chart()
+      .import(new File([resources.map((one) => JSON.stringify(one)).join('\n')], 'a.ndjson'));
+    const [{ hit }] = (await maria.chart().search({ type: 'MedicationStatement' })).entries;
+    const locator = { patient: '', record: toHex(hit.recordId) };
+    const entry = await entryCalls['entry.readEntry'](own, locator);
+    expect(entry.name).toMatch(/^Oramorph, Morphine 5.mg/);
+    await entryCalls['entry.saveEntry'](own, { ...locator, entry: { ...entry, detail: 'At night' } });
+    expect((await section('drugs'))[0]).toMatch(/^Oramorph.*Morphine 5.mg.*At night/);
+    const [{ resource }] = (await maria.chart().search({ type: 'MedicationStatement' })).entries;
+    expect(resource.medicationCodeableConcept).toBeUndefined();
+  },
+);
+
 it.each([
   ['Penicillin V 500 mg', 'Penicillin', true],
   ['benzylpenicillin', 'Allergy to PENICILLIN', true],
