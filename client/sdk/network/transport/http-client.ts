@@ -226,14 +226,14 @@ export class NodeHttpClient {
 
 /**
  * A node closes connections that are idle for some seconds. A client that was busy for that long, for example
- * with key derivation, has not noticed and sends on a closed one. Browsers retry automatically, but Node does
- * not.
+ * with key derivation, has not noticed and sends on a closed one. A proxy also ends a busy HTTP/2 connection
+ * after so many requests, which Node reports as `UND_ERR_INFO`. Browsers retry automatically, but Node does not.
  */
 const isClosedConnection = (error: unknown): boolean =>
   error instanceof TypeError &&
   error.cause instanceof Error &&
   'code' in error.cause &&
-  (error.cause.code === 'UND_ERR_SOCKET' || error.cause.code === 'ECONNRESET');
+  /^(?:UND_ERR_(?:SOCKET|INFO)|ECONNRESET)$/.test(String(error.cause.code));
 
 /** The origin of the web page that runs this code, unless there is none or the node itself serves it. */
 function foreignPageOrigin(base: string): string | undefined {

@@ -1,4 +1,10 @@
+import dns, { type LookupOptions } from 'node:dns';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createSecureServer } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createNativeBackend } from '#crypto/native';
@@ -9,10 +15,12 @@ import { NodeHttpClient } from '../../../../client/sdk/network/transport/http-cl
 import { startDeadline } from '../../../../client/sdk/network/transport/request-deadline.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { fetchUrl } from '../support/fake-responses.ts';
+import { tlsFiles } from '../../tls-files.ts';
 import { until } from '../../../until.ts';
 
 const backend = await createNativeBackend();
 const network = new FakeNetwork(backend);
+const TLS_FILES = tlsFiles();
 
 /** A client of a node whose responses the test supplies. */
 const against = (respond: (url: string, init: RequestInit) => Promise<Response> | Response) =>
@@ -159,6 +167,34 @@ describe('a client’s handling of responses', () => {
     const plainly = () => fetch(`http://127.0.0.1:${port}`).then((answer) => answer.text());
     await until(() => expect(lose(plainly)).rejects.toThrow('fetch failed'));
     expect(await lose(ask)).toHaveLength(5);
+  });
+
+  it('resends a request that a proxy left unread when it ended its HTTP/2 connection', async () => {
+    const [cert, key] = ['pem', 'key'].map((ending) =>
+      readFileSync(join(TLS_FILES, `sound.${ending}`), 'utf8'),
+    );
+    // Like nginx with `keepalive_requests 1`. A connection's first stream has the id 1.
+    const proxy = createSecureServer({ cert: cert!, key: key! }, ({ stream }, response) => {
+      if (stream.id === 1) response.end('taken');
+      else stream.session?.goaway(0, 1);
+    });
+    proxy.on('session', (session) => onTestFinished(() => session.destroy()));
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    const authorities = getCACertificates('default');
+    setDefaultCACertificates([cert!]);
+    const { lookup } = dns;
+    const resolver = vi
+      .spyOn(dns, 'lookup')
+      .mockImplementation(((_: string, options: LookupOptions, done: () => void) =>
+        lookup('127.0.0.1', options, done)) as typeof lookup);
+    onTestFinished(() => {
+      resolver.mockRestore();
+      setDefaultCACertificates(authorities);
+      proxy.close();
+    });
+    const api = new NodeHttpClient(`https://phr.hospital.example:${(proxy.address() as AddressInfo).port}`);
+    for (let i = 0; i < 3; i += 1)
+      expect(await api.bytes({ method: 'POST', path: '/x', json: i }, 100, {})).toHaveLength(5);
   });
 
   it('fails with no-keys for calls that need keys', async () => {
