@@ -75,7 +75,7 @@ export class BodyReader {
       // A short body arrives together with the headers, so yield once to let the HTTP parser buffer it.
       await Promise.resolve();
       if (announced > 0 && request.readableLength === announced) {
-        take(request.read() as Buffer);
+        take(request.read(announced) as Buffer);
         request.resume();
       } else {
         for await (const chunk of request.iterator({ destroyOnReturn: false })) take(chunk as Buffer);
