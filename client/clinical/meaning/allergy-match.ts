@@ -64,6 +64,9 @@ export function namesAllergen(medicine: string, allergen: string): boolean {
   const words = comparedWords(medicine);
   const wanted = comparedWords(allergen).filter((word) => word !== 'intolerance');
   if (wanted.some(isDistinctive)) return overlap(words.filter(isDistinctive), wanted.filter(isDistinctive));
+  // A vitamin's letter is too short to be a word.
+  const letter = /vitamin[\s-]+([a-z])\b/i.exec(allergen)?.[1];
+  if (letter !== undefined && !new RegExp(`\\b${letter}(?![a-z])`, 'i').test(medicine)) return false;
   return wanted.length > 0 && wanted.every((word) => words.includes(word));
 }
 
