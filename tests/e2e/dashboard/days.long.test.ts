@@ -5,8 +5,8 @@ import { toHex } from '#crypto';
 import { HEART_RATE, measureSamples } from '#client/clinical';
 import { WAIT_MS } from '../../tier.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
+import { inspect } from './support/desk-steps.ts';
 import { press } from './support/journey-steps.ts';
-import { axeViolations } from './support/page-checks.ts';
 import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
 import { uiText } from './support/ui-text.ts';
 
@@ -25,8 +25,12 @@ beforeAll(async () => {
   const { page, maria } = all;
   await navigateInApp(page, '/patient/records?form=import');
   const rows = [73.1, 73.2, 73.3].map((weight, i) => `${dayOf(i)},${weight}`);
-  const buffer = Buffer.from(['Date,Weight (kg)', ...rows].join('\n'));
+  const buffer = Buffer.from(['Date,Weight (kg)', ...rows, `${dayOf(35)},99`].join('\n'));
   await page.locator('#import').setInputFiles({ name: 'diary.csv', mimeType: 'text/csv', buffer });
+  // The row of next month is queried, and then is in none of the tables below.
+  await page.getByRole('radio', { name: uiText('patient.import.ask.future.skip') }).check();
+  await inspect(page, 'future-row');
+  await press(page, uiText('patient.import.ask.done'));
   await page.getByRole('button', { name: uiText('patient.import.start'), exact: true }).click();
   await page.getByText(uiText('patient.import.done')).waitFor();
   const values = Array.from({ length: 24 }, (_, hour) => (hour === 21 ? 190 : 70));
@@ -57,12 +61,12 @@ it.each([
   await texts('.plot-row figcaption a').toEqual([shownDay(2)]);
   await press(page, uiText('record.plot.table'));
   await texts('.plot tbody th').toEqual([2, 1, 0].map(shownDay));
-  expect(await axeViolations(page)).toEqual([]);
+  await inspect(page, `trend-${faintDay}`);
 
   await navigateInApp(page, '/patient/records?tab=timeline');
   await texts('div:has(> h2.day):has-text("Urgent")').toEqual([
     expect.stringMatching(new RegExp(`^\\w+ ${shownDay(faintDay)}.*Faint.*70–190`, 'i')),
   ]);
-  expect(await axeViolations(page)).toEqual([]);
+  await inspect(page, `timeline-${faintDay}`);
   expect(all.fixture.complaints).toEqual([]);
 });
