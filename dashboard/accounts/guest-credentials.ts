@@ -57,7 +57,7 @@ export class GuestCredentials {
   }
 
   start(): void {
-    const { services, clock } = this.#init;
+    const { services, wraps, clock } = this.#init;
     const sweepSoon = throttle(clock, SWEEP_PAUSE_MS, () => this.#queueSweep());
     services.credentialChanges.serve({
       answer: (people) => ({
@@ -67,6 +67,12 @@ export class GuestCredentials {
           passkey: this.#ageOf(changeOf('passkey', person)),
         })),
       }),
+      findBox: (person, lookup) =>
+        services.account(person)?.role === 'patient'
+          ? wraps
+              .list(person)
+              .find((wrap) => wrap.kind === 'recovery-code' && equalBytes(wrap.lookup, lookup))?.box
+          : undefined,
       onChange: () => sweepSoon(),
     });
     this.#queueSweep();

@@ -19,16 +19,16 @@ type Notes = Pick<WrapStore, 'noteNumber' | 'notedNumber'>;
 export function noteCredential(
   notes: Notes,
   owner: LedgerAccount,
-  { lookup, kind }: Pick<StoredWrap, 'lookup' | 'kind'>,
+  { lookup, kind, createdAtMs }: Pick<StoredWrap, 'lookup' | 'kind' | 'createdAtMs'>,
   earlier: readonly StoredWrap[],
 ): void {
   const changes = changesOf(owner);
   const id = toHex(lookup);
-  // A change of keys begins by storing two wraps of this kind, and a registration stores one.
+  // A change of keys begins by storing two wraps of this kind. A registration stores one, and so does restoring former keys.
   const isSecondCode =
     kind === 'recovery-code' &&
     earlier.every((wrap) => toHex(wrap.lookup) !== id) &&
-    earlier.some((wrap) => wrap.kind === kind);
+    earlier.some((wrap) => wrap.kind === kind && wrap.createdAtMs > createdAtMs - STAGING_MS);
   if (isSecondCode) notes.noteNumber(begunHere(owner, changes), 1);
   if (kind !== 'recovery-code') notes.noteNumber(storedAfter(lookup), changes);
 }

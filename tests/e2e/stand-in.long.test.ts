@@ -10,7 +10,7 @@ import { DAY_MS, HOUR_MS } from '#base';
 import { fromHex, sha256, toHex, utf8 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { readPerson, stateKeys } from '#consensus/ledger';
-import { newRecoveryCode, type PhrClient } from '#client';
+import { connect, newRecoveryCode, type PhrClient } from '#client';
 import { foundTeam } from '../support/jobless-staff.ts';
 import { LocalOpenIdProvider } from '../../scripts/devnet/openid-provider.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
@@ -496,9 +496,18 @@ it(
   async () => {
     expect(await outcomeOf(typed('pat', 'south'))).toBe(OPENS);
     const replacement = { recoveryCode: newRecoveryCode(), credential: passphraseOf('pat again') };
-    await network.client('pat', 'west').rotation.replaceKeys(replacement, LONG_RETRY);
+    const { client: away } = await network
+      .client('pat', 'west')
+      .rotation.replaceKeys(replacement, LONG_RETRY);
     await expect.poll(() => outcomeOf(typed('pat', 'south')), { ...WAIT, interval: 3_000 }).toBe(UNKNOWN);
     expect(await outcomeOf(typed('pat again', 'west'))).toBe(OPENS);
+
+    // Her own node gets her former keys from that member.
+    const { former: _, ...keys } = away.keys;
+    const node = { node: network.urlOf('south'), genesis: network.genesis, members: 'trust-node' };
+    const home = await connect({ ...node, keys });
+    await home.rotation.resume(LONG_RETRY);
+    expect(home.keys.former).toHaveLength(1);
   },
 );
 

@@ -57,7 +57,11 @@ export const wrapsSchema = z.object({
     }),
   ),
 });
-export const unlockRequestSchema = z.strictObject({ lookup: hex32 });
+/** With `asksMembers`, a signed-in patient also gets a box of former keys that she left at another member. */
+export const unlockRequestSchema = z.strictObject({
+  lookup: hex32,
+  asksMembers: z.optional(z.literal(true)),
+});
 /**
  * An unknown id gets a decoy box that no key opens. `isFormer` means that the passphrase should be set
  * again, because it dates from the first release or from a pilot, or because the stand-in cannot be given it.

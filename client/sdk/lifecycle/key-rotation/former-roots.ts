@@ -14,6 +14,7 @@ import {
   secretsOfFormerRoots,
   toHex,
   wipe,
+  type Backend,
   type PersonKeys,
 } from '#crypto';
 import { unlockedSchema } from '#node/api';
@@ -25,7 +26,7 @@ import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import { keysUnderId } from '../../network/vault/former-keys.ts';
 
 /** The number of roots that fit in one account box. */
-const FORMER_ROOTS_MAX = 16;
+export const FORMER_ROOTS_MAX = 16;
 
 /**
  * Links `keys` to their predecessors in `former`, which is ordered newest first. The oldest keys are always
@@ -53,21 +54,46 @@ export async function withFormerKeys(
   options: CallOptions = {},
 ): Promise<PersonKeys> {
   if (keys.former !== undefined || equalBytes(keys.id, personIdOf(keys.publicKeys))) return keys;
-  const api = new NodeHttpClient(node.baseUrl, node.fetch);
+  const former = await fetchFormerKeys(
+    new NodeHttpClient(node.baseUrl, node.fetch),
+    node.backend,
+    keys,
+    options,
+  );
+  return former ? linkFormerKeys(keys, former) : keys;
+}
+
+/**
+ * The former keys that were wrapped under these, newest first.
+ * @param asksMembers lets a patient's node ask the other members, within her session
+ */
+export async function fetchFormerKeys(
+  api: NodeHttpClient,
+  backend: Backend,
+  keys: PersonKeys,
+  options: CallOptions,
+  asksMembers?: true,
+): Promise<PersonKeys[] | undefined> {
   const secrets = secretsOfFormerRoots(keys.root);
-  const json = { lookup: toHex(secrets.lookup) };
-  const { box } = await api.post('/unlock', json, unlockedSchema, options, 'no-session');
+  const json = { lookup: toHex(secrets.lookup), asksMembers };
+  const { box } = await api.post(
+    '/unlock',
+    json,
+    unlockedSchema,
+    options,
+    asksMembers ? undefined : 'no-session',
+  );
   try {
     const roots = openAccountBox(secrets, fromBase64Url(box));
     const former = Array.from({ length: roots.length / ROOT_BYTES }, (_, i) => {
       const root = roots.subarray(i * ROOT_BYTES, (i + 1) * ROOT_BYTES);
-      return keysUnderId(derivePersonKeys(node.backend, root), keys.id);
+      return keysUnderId(derivePersonKeys(backend, root), keys.id);
     });
     wipe(roots);
-    return linkFormerKeys(keys, former);
+    return former;
   } catch (error) {
     // The former keys were lost in a recovery, or were replaced at another node.
-    if (error instanceof CryptoError) return keys;
+    if (error instanceof CryptoError) return undefined;
     throw error;
   } finally {
     wipe(secrets.key);

@@ -12,8 +12,12 @@ import type { Keyrings } from '../../keys/keyring/keyring.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import { isCardExposed } from '../../teamwork/teams/card-replacement.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
-import { findOutdatedRecords, findOutdatedTeams, type KeyChange } from './key-change-state.ts';
+import { tolerateFailure } from '../../network/transport/tolerate-failure.ts';
+import { adoptFormerKeys } from './former-roots.ts';
+import { gatherFormerKeys } from './gather-former-keys.ts';
+import { findKeyChange, findOutdatedRecords, findOutdatedTeams, type KeyChange } from './key-change-state.ts';
 import { listKeyChangeTasks, type KeyChangeTask } from './key-change-tasks.ts';
+import type { KeyChangeParts } from './rotation.ts';
 import { hasPresentBox } from '../../keys/keyring/key-holders.ts';
 
 /** The result of `rotation.resume`. */
@@ -30,11 +34,13 @@ export interface Resealing {
 
 /** Reports one step `sealed` for each patient in this person's care. */
 export async function finishKeyChange(
-  client: PhrClient,
-  keyrings: Keyrings,
-  change: KeyChange,
+  parts: KeyChangeParts,
+  found: KeyChange,
   { onProgress, ...options }: CallOptions,
 ): Promise<Resealing> {
+  const { keyrings } = parts;
+  const client = parts.client();
+  const change = (await restoreFromMembers(parts, options).catch(tolerateFailure(options))) ?? found;
   // Keep old credentials until the former keys are restored, because one of them may be the only way to get
   // those keys.
   if (change.hasPreviousKeys) await removeOldCredentials(client, options);
@@ -58,6 +64,18 @@ export async function finishKeyChange(
 
   const remaining = await listKeyChangeTasks(client, keyrings, change, options);
   return { height: change.height, isDepositWithdrawn, pending, remaining };
+}
+
+/** Stores the former keys that other members had at this node too. Undefined if there were none. */
+async function restoreFromMembers(
+  { access, client, connection, keyrings }: KeyChangeParts,
+  options: CallOptions,
+): Promise<KeyChange | undefined> {
+  const linked = await gatherFormerKeys(connection, connection.keys, options);
+  if (linked === connection.keys) return undefined;
+  await access.clientOf(linked).account.keepFormerRoots(options);
+  adoptFormerKeys(connection, keyrings, linked);
+  return await findKeyChange(client(), options);
 }
 
 /** Removes the credentials that open former keys, and returns the others. */

@@ -40,7 +40,7 @@ function startNode(name: string) {
   };
   const guests = new GuestCredentials({ ...node, services, clock: ownClock, logger: recordingLogger() });
   guests.start();
-  return Object.assign(node, { guests });
+  return Object.assign(node, { guests, credentialChanges });
 }
 
 function store(at: string, kind, lookup: Uint8Array): void {
@@ -98,6 +98,17 @@ it.each([
   expect(nodes.east.sessions.endOthers).toHaveBeenCalledWith(hexOf('ada'), '');
   add('east', 'passphrase');
   expect(await keptAfter(HOUR_MS)).toContain('passphrase');
+});
+
+it('gives another member only a patient’s own boxes that her root key opens', async () => {
+  add('east', ...ALL);
+  const find = (kind, person = ada.id) => nodes.north.credentialChanges.findBox(person, idOf(kind));
+  expect(await find('recovery-code')).toBeUndefined();
+  ada.role = 'patient';
+  expect(await Promise.all(ALL.map((kind) => find(kind)))).toEqual([undefined, undefined, utf8('box')]);
+  expect(await find('recovery-code', idOf('bo'))).toBeUndefined();
+  link = 'slow';
+  expect(await find('recovery-code')).toBeUndefined();
 });
 
 it('a member that missed the change learns of it before the credential is used', async () => {

@@ -18,6 +18,7 @@ type Step =
   | 'ends here'
   | 'is recovered'
   | 'is erased'
+  | 'restores former keys'
   | 'sets it again'
   | 'upgrade';
 
@@ -27,6 +28,7 @@ it.each<[Step[], boolean]>([
   [['replaces', 'sets it again'], false],
   [['begins here', 'sets it again', 'replaces'], false],
   [['begins here', 'sets it again', 'replaces', 'replaces'], true],
+  [['is recovered', 'restores former keys', 'sets it again', 'replaces'], true],
   [['is recovered'], false],
   [['replaces', 'is recovered'], false],
   [['is erased'], true],
@@ -52,7 +54,7 @@ it.each<[Step[], boolean]>([
     const wrap = { lookup: idOf(name), kind, box: idOf('box'), label: idOf('label') };
     const earlier = wraps.list(owner.id);
     wraps.put(owner.id, wrap, nowMs);
-    if (isNoting) noteCredential(wraps, owner, wrap, earlier);
+    if (isNoting) noteCredential(wraps, owner, { ...wrap, createdAtMs: nowMs }, earlier);
   };
   store('passphrase', 'passphrase');
   store('code', 'recovery-code');
@@ -68,6 +70,7 @@ it.each<[Step[], boolean]>([
     },
     'is recovered': () => (keyChanges.untilRecovery = keyChanges.count = changeTimes.push(nowMs)),
     'is erased': () => (owner.state = 'revoked'),
+    'restores former keys': () => store('former roots', 'recovery-code'),
     'sets it again': () => store('passphrase', 'passphrase'),
     upgrade() {
       isNoting = true;
