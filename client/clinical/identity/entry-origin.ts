@@ -28,13 +28,14 @@ export interface ExportNote {
 export const exportDigestOf = (resource: Uint8Array): string => digestHex(digest64(compactJson(resource)));
 
 /** The origin's part of `Bundle.entry.extension`. Its other members are in the entry's description. */
-export function originExtension({
-  copy: _copy,
-  duplicate: _duplicate,
-  corrected: _corrected,
-  correctionOf: _correctionOf,
-  ...values
-}: Origin & ExportNote): JsonObject[] {
+export function originExtension(origin: Origin & ExportNote): JsonObject[] {
+  const {
+    copy: _copy,
+    duplicate: _duplicate,
+    corrected: _corrected,
+    correctionOf: _correctionOf,
+    ...values
+  } = origin;
   const members = Object.entries(values).flatMap(([url, valueString]) =>
     typeof valueString === 'string' ? [{ url, valueString }] : [],
   );

@@ -26,7 +26,8 @@ export class Session {
     this.#connection = connection;
   }
 
-  async signIn({ toObject, withReason, ...options }: SignInOptions = {}): Promise<{ expiresAtMs: number }> {
+  async signIn(given: SignInOptions = {}): Promise<{ expiresAtMs: number }> {
+    const { toObject, withReason, ...options } = given;
     const { api, backend, chainId, keys, nodeId } = this.#connection;
     const person = toHex(keys.id);
     const { challenge } = await api.post(

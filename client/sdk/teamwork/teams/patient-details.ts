@@ -136,15 +136,9 @@ async function findDetails(
 export const isSameDetails = (a: PatientDetails, b: PatientDetails): boolean =>
   FIELDS.every((field) => a[field] === b[field]);
 
-export const encodeDetails = ({
-  family,
-  given,
-  birthDate,
-  number,
-  former,
-  finishedStay,
-}: PatientDetails): Uint8Array =>
-  encodeUserData({
+export function encodeDetails(details: PatientDetails): Uint8Array {
+  const { family, given, birthDate, number, former, finishedStay } = details;
+  return encodeUserData({
     family,
     given,
     birthDate,
@@ -152,6 +146,7 @@ export const encodeDetails = ({
     ...(former && { former }),
     ...(finishedStay && { finishedStay }),
   });
+}
 
 /** Returns undefined for a malformed entry, because one bad entry must not hide the others. */
 export function decodeDetails(bytes: Uint8Array): PatientDetails | undefined {

@@ -23,11 +23,13 @@ import { hasLiveGrants } from '../../records/sharing/given-shares.ts';
 import { beginWrite, summaryStateKeys } from '../../records/store/prefetch.ts';
 import type { UploadedRecord, UploadInit } from '../../records/store/seal-and-upload.ts';
 import { documentOf } from '../documents/queued-documents.ts';
-import { shareStateKeys, STEPS, writeCheckpoint, type Pass, type Step, type UpkeepParts } from './steps.ts';
+import type { Pass, Step, UpkeepParts, writeCheckpoint } from './steps.ts';
 
 const ATTEMPTS_MAX = 4 * 4096;
 /** A step that failed waits this long, or for the chart to change, so that a node that is cut off does not delay every reading. */
 const RETRY_MS = 5 * MINUTE_MS;
+
+const loadSteps = () => import('./steps.ts').catch(throwUnreachable);
 
 export interface UpkeepRequest {
   /** Default: all steps. */
@@ -89,6 +91,7 @@ export class ChartUpkeep {
   /** Whether this person should run a pass for a chart that she has not opened. It needs no keys. */
   async isDue(patient: Uint8Array, given: CallOptions): Promise<boolean> {
     const [client, { connection }, options] = [this.#client(), this.#parts, withView(given)];
+    const { shareStateKeys, STEPS } = await loadSteps();
     await connection.state.read([...shareStateKeys(patient), ...this.#summaryKeys(patient)], options);
     const pass = { ...this.#passOf(patient, client.chart({ patient }).records, options), isUnopened: true };
     const isOpen = async (step: Step): Promise<boolean> => {
@@ -124,6 +127,7 @@ export class ChartUpkeep {
       isDone = false;
     };
     try {
+      const { shareStateKeys, STEPS } = await loadSteps();
       const quiet = { ...given, isBackground: true };
       // In a whole pass, the summary follows the other steps' writes once.
       const options = only
@@ -219,7 +223,7 @@ export class ChartUpkeep {
     options: Parameters<typeof writeCheckpoint>[1],
   ): Promise<boolean> {
     const patient = await records.source.patient(options);
-    return await writeCheckpoint(this.#passOf(patient, records, options), options);
+    return await (await loadSteps()).writeCheckpoint(this.#passOf(patient, records, options), options);
   }
 
   async #tryCheckpoint(patient: Uint8Array, options: CallOptions): Promise<void> {
