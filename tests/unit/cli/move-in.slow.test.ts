@@ -189,3 +189,8 @@ it('takes the practice’s number for --patient, but not a shared one or another
   await s.north.doctor.carePeriods.admit({ card, team: s.north.team });
   await expect(resolve('E-52')).rejects.toThrow('none of');
 });
+
+it('asks a doctor who names no patient for --patient or --team', async () => {
+  write('alone.json', chartAt(60));
+  await expect(importCommand.run!(argsOf({}, ['alone.json']))).rejects.toThrow(/--patient.*--team/);
+});
