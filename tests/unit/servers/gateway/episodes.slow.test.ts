@@ -142,7 +142,7 @@ describe('the urgent list', () => {
     ]);
     await tick(true);
     const devices = await listDeviceReadings(fakeWorkerContext(fixture.maria));
-    expect(devices).toMatchObject([{ sources: ['watch'], last: { timeMs: now(), reading: { value: 74 } } }]);
+    expect(devices).toMatchObject([{ sources: ['watch'], last: { when: now(), reading: { value: 74 } } }]);
   });
 
   it('leads with the last two hours at 158, and names the morning run that acknowledging closes too', async () => {
