@@ -179,7 +179,7 @@ it('keeps an older draft and a device’s reading metric, and remembers neither 
 
 it('gives no body mass index from a height that a child has outgrown', () => {
   const vital = (code: string, value: number, timeMs: number) =>
-    ({ code, timeMs, reading: { code, value } }) as VitalView;
+    ({ code, when: timeMs, reading: { code, value } }) as VitalView;
   const vitals = [vital(WEIGHT.code, 45, 400 * DAY_MS), vital(HEIGHT.code, 150, 0)];
   expect(['1940', '1960', undefined].map((born) => withBodyMassIndex(vitals, born)[0]?.bmi?.value)).toEqual([
     20,

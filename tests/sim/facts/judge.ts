@@ -77,9 +77,16 @@ function judgeMarks({ text, flags, isDoubted }: Row, wording: Wording): Fault | 
     : undefined;
 }
 
-function isSentRange(shown: Row['range'], { range, doubts }: Wording): boolean {
+function isSentRange({ range: shown, remarks }: Row, { range, doubts, topic, scale }: Wording): boolean {
   if (!shown || !range || doubts.has('value') || doubts.has('range')) return true;
-  return [range.low ?? -Infinity, range.high ?? Infinity].every((bound, i) => Number(bound) === shown[i]);
+  const sent = [range.low ?? -Infinity, range.high ?? Infinity].map(Number);
+  if (!scale || !remarks?.includes('reported as')) return sent.every((bound, i) => bound === shown[i]);
+  // A row in its series' unit has a converted and rounded range.
+  const isNear = (bound: number, i: number): boolean =>
+    bound === shown[i] || Math.abs(bound - (shown[i] ?? NaN)) <= Math.abs(bound) / 100;
+  return (topic.units ?? []).some(({ factor }) =>
+    sent.map((bound) => (bound * factor) / scale.factor).every(isNear),
+  );
 }
 
 /** Whether a row on a list of things to do is there, or is marked, without a reason. */
@@ -118,7 +125,7 @@ function judgeRow(row: Row, fact: Fact, wording: Wording, model: Model): Fault |
   if (fact.state === 'current' && row.state === 'ended') return 'ended';
   // An allergy, a medicine or a condition may also be dated by its entry in the chart, or its last change.
   const hasOneDate = !isListed(fact.topic) || (wording.format === 'fhir' && fact.steps.length === 1);
-  if (!isSentRange(row.range, wording)) return 'range';
+  if (!isSentRange(row, wording)) return 'range';
   // A range is shown without a unit, so a series in two units may leave it out.
   const isAlone = !fact.copy && model.current.filter(({ topic }) => topic === fact.topic).length === 1;
   if (row.range === null && wording.range && wording.doubts.size === 0 && isAlone) return 'range';

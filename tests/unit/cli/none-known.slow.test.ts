@@ -140,6 +140,7 @@ const CALLERS: Record<string, keyof typeof OUTPUTS | 'key information' | null> =
   'cli/commands/read.ts': null,
   'client/clinical/export/ips-collector.ts': 'phr export',
   'client/clinical/export/ips-composition.ts': 'the summary',
+  'client/clinical/search/condition-match.ts': null,
   'servers/fhir/auth/patient-lookup.ts': null,
   'servers/fhir/router.ts': null,
   'client/sdk/chart/actions.ts': null,
