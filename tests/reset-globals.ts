@@ -1,5 +1,8 @@
 import { afterAll, vi } from 'vitest';
 
+// A file that fails while it loads runs no `afterAll`, and would leave its stubs to the next.
+vi.unstubAllGlobals();
+
 const { fetch } = globalThis;
 const { now } = Date;
 
