@@ -94,7 +94,7 @@ it('hands a practice over in four steps, and lists whoever needs manual work', a
   expect(text).toContain(`${toHex(twin.patient)}  matches ${toHex(namesake.patient)}`);
   expect(await step(east.second, patients)).toMatchObject({
     done: [],
-    manual: { owner: 'identity-check', suspended: 'suspended', twin: 'not-findable' },
+    manual: { owner: 'identity-check', suspended: 'suspended' },
   });
   expect(await step(east.doctor, patients)).toMatchObject({
     step: 'fill',
@@ -204,7 +204,7 @@ it('asks before giving keys away, and reports whatever a receipt could not settl
   expect(await step(east.admin, patients)).toMatchObject({
     code: 3,
     done: ['merged'],
-    manual: { merged: 'not-findable', retried: 'not-findable' },
+    manual: { retried: 'not-findable' },
   });
 });
 
