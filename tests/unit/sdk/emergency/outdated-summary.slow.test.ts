@@ -190,7 +190,8 @@ it('shows no other results from a summary of release 0.9.0, and that release doe
     { resourceType: 'Observation', status: 'final', code: { text: 'Epilepsy' } },
   ])
     await chart.create(resource);
-  const opened = async () => JSON.stringify(await read(world));
+  // A proof in base64 may spell a word by chance.
+  const opened = async () => JSON.stringify(await read(world)).replaceAll(/[\w+/-]{1000,}/g, '');
   const stored = async () =>
     JSON.stringify(
       (await alice.chart({ patient }).search({ type: 'Bundle' })).entries.map(({ resource }) => resource),
