@@ -15,7 +15,7 @@ interface ExactJson {
 const exact = JSON as unknown as ExactJson;
 
 /** Matches JSON that may contain a number whose digits would change in a parse and serialise round trip. */
-const HAS_INEXACT = /\d\.\d*0[\s,}\]]|\d[eE]|[\d.]{16}|0\.0{6}|-0[\s,}\]]/;
+const HAS_INEXACT = /(?:\d\.\d*0|\d[eE][+-]?\d+|-0)[\s,}\]]|[\d.]{16}|0\.0{6}/;
 
 /**
  * Parses JSON and keeps decimals as written, since 5.10 is more precise than 5.1
