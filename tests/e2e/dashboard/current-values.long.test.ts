@@ -1,10 +1,11 @@
 /** Every page agrees on what is current: stopped medicines, withdrawn values, future dates and units. */
 import type { Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { calendarDay } from '#base';
 import { toHex } from '#crypto';
 import { HEART_RATE, measure, WEIGHT } from '#client/clinical';
 import { writeOwnerOnce, type PhrClient } from '#client/sdk';
+import { WAIT_MS } from '../../tier.ts';
 import { range, result } from '../../unit/clinical/results.ts';
 import { letter } from '../../unit/sdk/withholding/letters.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
@@ -81,8 +82,11 @@ it('a doctor stops a letter’s medicine by its row, and the patient sees that o
   await navigateInApp(doctor, `${path}?form=stop`);
   await doctor.locator('#name').fill('Ferous sulfate');
   await doctor.locator('#reason').fill('Rash');
-  await press(doctor, 'entry.change.stop.action');
-  await see(doctor, uiText('entry.change.name.unknown'));
+  // The form refuses in other words while its lists are loading.
+  await vi.waitUntil(async () => {
+    await press(doctor, 'entry.change.stop.action');
+    return await doctor.getByText(uiText('entry.change.name.unknown')).count();
+  }, WAIT_MS);
 
   await doctor.getByRole('link', { name: 'Stop: Ferrous sulfate 200 mg' }).click();
   await doctor.locator('#name').waitFor({ state: 'detached' });

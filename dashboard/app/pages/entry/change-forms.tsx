@@ -66,8 +66,10 @@ interface Quoted {
   name: string;
   /** False if the writer must type the name, or cut it out of a row's prose. */
   isKnown: boolean;
-  /** One of these must contain a typed name, or the change would apply to nothing. Undefined while they are not all known. */
-  texts: readonly Phrase[] | undefined;
+  /** One of these must contain a typed name, or the change would apply to nothing. */
+  texts: readonly Phrase[];
+  /** Set if `texts` may lack some names: `loading` for now, and `unread` for good. */
+  gap?: 'loading' | 'unread' | undefined;
 }
 
 const NOT_QUOTED: Quoted = { name: '', isKnown: true, texts: [] };
@@ -75,23 +77,26 @@ const NOT_QUOTED: Quoted = { name: '', isKnown: true, texts: [] };
 /** The form does not wait for the lists, so that its draft also opens when they cannot be read. */
 function NamedChange(props: Props) {
   const state = useCall('record.getKeyInformation', props.chart.chartRef);
-  const view = state.kind === 'ready' && state.value.banner.gap === null ? state.value : undefined;
-  const texts = view?.sections
+  const view = state.kind === 'ready' ? state.value : undefined;
+  const isLoading = state.kind === 'loading' || view?.banner.gap === 'coming';
+  const gap = isLoading ? 'loading' : view?.banner.gap === null ? undefined : 'unread';
+  const texts = (view?.sections ?? [])
     .flatMap(({ section, lines }) => (section.startsWith('drugs') ? lines : []))
     .flatMap(
       ({ isItem, text, table }) => table?.rows.flatMap(({ cells }) => cells) ?? (isItem ? [text] : []),
     );
-  return <ChangeForm {...props} quoted={{ name: '', isKnown: false, texts }} />;
+  return <ChangeForm {...props} quoted={{ name: '', isKnown: false, texts, gap }} />;
 }
 
 function nameErrors(name: string, quoted: Quoted): FieldError[] {
   if (quoted.isKnown) return [];
   if (name.trim() === '') return [{ field: 'name', text: t('entry.name.missing') }];
   // Each part of "Aspirin/dipyridamole" is a name too.
-  const isNamed = quoted.texts?.some(
+  const isNamed = quoted.texts.some(
     (text) => isSaidIn(text, name) || isSaidIn(formatPhrase(text).replaceAll('/', ' '), name),
   );
-  return fieldErrorIf(isNamed === false, 'name', t('entry.change.name.unknown'));
+  const text = t(quoted.gap === 'loading' ? 'entry.change.name.loading' : 'entry.change.name.unknown');
+  return fieldErrorIf(!isNamed && quoted.gap !== 'unread', 'name', text);
 }
 
 type FormProps = Props & { entry?: RecordView; quoted: Quoted };

@@ -179,18 +179,24 @@ it("a lock keeps a doctor's conversations open", async () => {
 });
 
 it.each([
-  ['Ramipril', null, false],
-  ['Ramapril', null, true],
-  ['Ramapril', 'coming', false],
-  ['Ramapril', 'failed', false],
-])('a stop of %s, with the gap %s in the lists, is refused: %s', async (name, gap, isRefused) => {
+  ['Ramipril', null, []],
+  ['Ramapril', null, ['unknown']],
+  ['Ramipril', 'coming', []],
+  ['Ramapril', 'coming', ['loading']],
+  ['Ramapril', 'held', ['loading']],
+  ['Ramapril', 'incomplete', []],
+  ['Ramapril', 'failed', []],
+])('a stop of %s, with the gap %s in the lists, is refused as %j', async (name, gap, refusals) => {
   const sections = [{ section: 'drugs-quoted', lines: [{ isItem: true, text: 'Ramipril 5 mg' }] }];
   if (gap === 'failed') worker.fail('record.getKeyInformation', 'unreachable');
+  else if (gap === 'held') worker.hold('record.getKeyInformation');
   else worker.answer('record.getKeyInformation', { banner: { gap }, sections });
   await signIn({ role: 'doctor' });
   await show(StopForm, { chart, record: '', row: '' });
   await fill(document.getElementById('name'), name);
   await submit();
   expect(textOf()).toContain(t('entry.change.reason.missing'));
-  expect(textOf().includes(t('entry.change.name.unknown'))).toBe(isRefused);
+  expect(['unknown', 'loading'].filter((one) => textOf().includes(t(`entry.change.name.${one}`)))).toEqual(
+    refusals,
+  );
 });

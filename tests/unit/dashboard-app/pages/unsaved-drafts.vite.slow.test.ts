@@ -64,6 +64,7 @@ beforeEach(async () => {
   const context = { signedIn: () => ({ client, person: { role: 'doctor' } }) };
   for (const [name, handler] of Object.entries({ ...draftCalls, 'draft.list': listNamedDrafts }))
     worker.answer(name, (input) => handler(context, input));
+  worker.answer('record.getKeyInformation', { banner: { gap: 'unread' }, sections: [] });
   lastSeenIdentities(ada).set(PATIENT, { name: 'KELLER, Maria', born: '' });
   await signInAs(ada);
   await show(UnsavedNotice);
