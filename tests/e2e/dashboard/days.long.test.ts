@@ -7,6 +7,7 @@ import { WAIT_MS } from '../../tier.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { inspect } from './support/desk-steps.ts';
 import { press } from './support/journey-steps.ts';
+import { axeViolations } from './support/page-checks.ts';
 import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
 import { uiText } from './support/ui-text.ts';
 
@@ -29,10 +30,10 @@ beforeAll(async () => {
   await page.locator('#import').setInputFiles({ name: 'diary.csv', mimeType: 'text/csv', buffer });
   // The row of next month is queried, and then is in none of the tables below.
   await page.getByRole('radio', { name: uiText('patient.import.ask.future.skip') }).check();
-  await inspect(page, 'future-row');
+  expect(await axeViolations(page)).toEqual([]);
   await press(page, uiText('patient.import.ask.done'));
   await page.getByRole('button', { name: uiText('patient.import.start'), exact: true }).click();
-  await page.getByText(uiText('patient.import.done')).waitFor();
+  await page.getByText(uiText('patient.import.done.partly')).waitFor();
   const values = Array.from({ length: 24 }, (_, hour) => (hour === 21 ? 190 : 70));
   const device = { subject: `Patient/${toHex(maria.keys.id)}`, device: 'Device/watch' };
   await maria
