@@ -147,6 +147,7 @@ it('a recall lists a diabetic patient whose HbA1c is high', async () => {
   await navigateInApp(doctor, '/doctor/recall');
   await press(doctor, 'recall.run');
   await see(doctor, /Due: 1/);
+  await see(doctor, /older than 6 months\W* or \W*without a result/);
   expect(await doctor.locator('tbody').innerText()).toMatch(/KELLER.*T2DM.*69\.4.*Above the limit/s);
   await inspect(doctor, 'recall');
 });

@@ -84,7 +84,9 @@ function questionText(
     ...(below === undefined ? [] : [t('recall.asked.below', { value: amount(below) })]),
     ...(months === undefined ? [] : [t('recall.asked.months', { count: months })]),
   ];
-  return t('recall.asked', { condition, test, limits: listText([...limits, t('recall.asked.none')]) });
+  const none = t('recall.asked.none');
+  const either = limits.length === 0 ? none : t('recall.asked.or', { first: listText(limits), second: none });
+  return t('recall.asked', { condition, test, limits: either });
 }
 
 function Status({ view: { rows, unchecked, done, total, csv } }: { view: RecallView }) {

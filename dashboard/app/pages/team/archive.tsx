@@ -69,8 +69,8 @@ export function ArchiveField(props: {
           name="archive"
           label={t('archive.title')}
           hint={[
-            t('archive.field.loss'),
             t('archive.field.hint'),
+            t('archive.field.loss'),
             ...(isNew ? [t('archive.field.self')] : []),
           ].join(' ')}
           value={
