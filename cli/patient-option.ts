@@ -14,7 +14,9 @@ export const numberKey = (number: string): string => number.trim().toUpperCase()
  */
 export async function withAccountNumber(command: Command, context: CommandContext): Promise<Options> {
   const given = context.options.text('patient');
-  if (given === undefined || /^[0-9a-f]{64}$/.test(given) || !command.options?.['--keystore <file>'])
+  const has = (name: string): boolean =>
+    Object.keys(command.options ?? {}).some((flags) => flags.startsWith(`--${name} `));
+  if (given === undefined || /^[0-9a-f]{64}$/.test(given) || !has('patient') || !has('keystore'))
     return context.options;
   const number = numberKey(given);
   if (number === '' || context.options.text('node') === undefined)

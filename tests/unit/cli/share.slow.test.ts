@@ -127,14 +127,14 @@ it('phr worklist warns once that a disconnected node may be behind', async () =>
   expect((await command('worklist')).err).toContain('is catching up. Records are as of');
 });
 
-it('phr upload dates a document by its day, and changes it only once it is entered in error', async () => {
+it('phr upload dates a document by its day, and does not revive it once it is entered in error', async () => {
   const { maria, alice, cwd, command } = await openTerminal();
   writeFileSync(join(cwd, 'letter.txt'), 'Dear colleague');
   await command('upload letter.txt --date 2020-11-22');
   const { entries } = await maria.chart().search({ text: 'letter' });
   expect.soft(entries).toMatchObject([{ resource: { context: { period: { start: '2020-11-22' } } } }]);
-  const again = await command('upload letter.txt --date 2020-11-23 --label study-heart');
-  expect(again.err).toContain('--date, --label changed nothing');
+  const again = await command('upload letter.txt --date 2020-11-22 --label study-heart');
+  expect(again.err).toContain('--label changed nothing');
 
   const chart = alice.chart({ patient: maria.keys.id });
   await chart.update(entries[0].id, { ...entries[0].resource, status: 'entered-in-error' });

@@ -224,8 +224,7 @@ it.each([
   const census = new Census(['urn:mrn'], {});
   const chart = { byKey: new Map([['Patient/a', { resource: patientOf(who(her)) }]]), isComplete: true };
   const records = {
-    patients: async () => [],
-    charts: async () => new Map([['a', chart]]),
+    census: async () => new Map([['a', chart]]),
     repository: { account: {} },
   };
   await census.refresh(records, () => undefined);

@@ -21,7 +21,7 @@ const NOW_MS = Date.parse('2026-07-20T00:00:00Z');
 async function recordsOf(name: string, text: string) {
   const answers = {
     zone: 'UTC',
-    columns: { Method: 'ignore' },
+    columns: { Method: 'ignore', Diagnosis: 'ignore', 'Irregular heartbeat': 'ignore' },
     lines: { 'Fluid balance': 'ignore', Chemistry: 'ignore' },
   } as const;
   const { items } = await openRecords([Buffer.from(text)], { name, subject: 'Patient/p', ...answers });

@@ -84,7 +84,11 @@ describe('the events of a started client', () => {
     unwatch();
     await maria.createResource(CONDITION);
     await timers.pass(2_000);
-    expect(office).toMatchObject([{ kind: 'audit' }, about(maria.keys.id)]);
+    // The office's own duplicate check may finish meanwhile.
+    expect(office.filter(({ kind }) => kind !== 'account')).toMatchObject([
+      { kind: 'audit' },
+      about(maria.keys.id),
+    ]);
     expect(() => one.watch('maria')).toThrow('32 bytes');
   });
 

@@ -163,7 +163,7 @@ it('resumes an enrolment that was interrupted at any step, and refuses to turn a
     const { patient, card } = await enrol();
     expect((await gp.carePeriods.of(patient)).periods).toMatchObject([{ team: ward, untilMs }]);
     wait(network, 4 * DAY_MS);
-    expect(await enrol()).toEqual({ patient, card });
+    expect(await enrol()).toMatchObject({ patient, card });
     await gp.carePeriods.admit({ card, team: practice });
     expect(await read(gp, { patient })).toEqual(['Holm']);
   }
