@@ -300,8 +300,12 @@ async function enrolledAccount({ options, io }: CommandArgs, numberSystems: read
 }
 
 /** Only an error's code is logged, because its message could contain part of a request. */
-const loggableErrorCode = (error: unknown): string =>
-  error instanceof Error && 'code' in error ? String(error.code) : 'internal';
+function loggableErrorCode(error: unknown): string {
+  if (!(error instanceof Error)) return 'internal';
+  if ('code' in error) return String(error.code);
+  // A deliberate refusal, such as the 503 of an index that is catching up, has only a status.
+  return 'status' in error ? String(error.status) : 'internal';
+}
 
 function tokenOf({ options }: CommandArgs): { token: string; isNew: boolean } {
   const file = options.path('token-file');
