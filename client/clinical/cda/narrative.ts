@@ -55,7 +55,8 @@ const PERSON = 'ClinicalDocument/recordTarget/patientRole/patient';
 const AUTHOR = 'ClinicalDocument/author/assignedAuthor/assignedPerson/name';
 const ORGANISATION = /^ClinicalDocument\/(?:author|custodian)\/.*Organization\/name$/;
 const BODY = 'ClinicalDocument/component/nonXMLBody/text';
-const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
+/** Searches for a fault, because a pattern that repeats over megabytes can overflow the stack. */
+const NOT_BASE64 = /^$|^=|[^A-Za-z0-9+/=]|=[^=]|===/;
 
 const isRow = (name: string): boolean => name === 'item' || name === 'tr';
 const isStatement = (name: string): boolean => name === 'observation' || name === 'substanceAdministration';
@@ -261,7 +262,7 @@ class NarrativeReader {
   }
 
   result(): CdaNarrative {
-    const isWhole = BASE64.test(this.#file.data) && this.#file.data.length % 4 === 0;
+    const isWhole = !NOT_BASE64.test(this.#file.data) && this.#file.data.length % 4 === 0;
     if (!isWhole && this.#file.contentType !== '') this.#lines.line('(The document inside is damaged.)');
     const file = isWhole ? { file: this.#file } : {};
     const [title, made, people] = [this.#title.trim(), this.#made, this.#people.filter(Boolean)];

@@ -91,7 +91,7 @@ export function continuesFile(lines: readonly [Segment, ...Segment[]], next: Seg
   if (first.at(2) !== next.at(2)) return false;
   if (start === undefined || part === undefined) return next.at(2) === 'ED' && next.at(11) === first.at(11);
   const isSameKind = signatureOf(start) !== undefined || first.text(4) === next.text(4);
-  const mayBeData = next.at(2) === 'ED' || /^[\w+/=]+$/.test(part.data);
+  const mayBeData = next.at(2) === 'ED' || !/[^\w+/=]/.test(part.data);
   return isSameKind && mayBeData && continuesPart(start, lines.slice(-TAIL_PARTS).flatMap(partsOf), part);
 }
 
@@ -152,7 +152,8 @@ function partOf(ed: Field): FilePart {
   const at = named >= 0 ? named + 1 : Math.min(components.length - 1, 4);
   const data = components.slice(at).join('^');
   const types = components.slice(0, at).map((one) => one.toLowerCase().split('/').at(-1) ?? '');
-  const guess = /^[A-Za-z\d+/=\r\n]+$/.test(data) ? 'BASE64' : 'A';
+  // A pattern that repeats over megabytes can overflow the stack, so this looks for one other character.
+  const guess = data === '' || /[^A-Za-z\d+/=\r\n]/.test(data) ? 'A' : 'BASE64';
   const encoding = named >= 0 ? (components[named] ?? '').toUpperCase().replace(' ', '') : guess;
   // `TEXT` in the second component is only a broad type, which also covers word processor files.
   const subtype = components[2] && at > 3 ? types[2] : types.findLast((one) => one in MEDIA_TYPES);
