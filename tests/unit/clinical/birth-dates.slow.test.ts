@@ -24,7 +24,7 @@ const yearsLater = (date: string) => `${Number(date.slice(0, 4)) + 28}${date.sli
 async function isHeld(sent, stored) {
   const census = new Census([], undefined);
   const charts = async () => new Map([['p', { byKey: new Map([['Patient/p', { resource: stored }]]) }]]);
-  await census.refresh({ charts, patients: async () => [], repository: { account: {} } }, () => {});
+  await census.refresh({ census: charts, repository: { account: {} } }, () => {});
   return census.lookalikes(sent).length > 0;
 }
 

@@ -47,7 +47,7 @@ it.each([
   },
 );
 
-it('a study receives a medicine that was started years ago, and both sides are warned if a category has no records in the shared months', async () => {
+it('a study can receive a medicine that was started years ago, and both sides are warned if a category has no records in the shared months', async () => {
   const { network, maria } = await openClinic();
   const rita = await registerAndApprove(network, 'rita', 'researcher');
   vi.setSystemTime(network.timeMs);
@@ -82,7 +82,7 @@ it('a study receives a medicine that was started years ago, and both sides are w
   expect(await emptyWith(false)).toEqual(['medication', 'procedure']);
   expect(await emptyWith(true)).toEqual(['procedure']);
 
-  await patientCalls['patient.share'](her, input);
+  await patientCalls['patient.share'](her, { ...input, includeCurrent: true });
   const exported = await exportStudy(benchWorkerContext(rita), { protocol: '' });
   expect(await exported.ndjson.text()).toContain('MedicationStatement');
   expect(exported.emptyCategories).toEqual([{ category: 'procedure', patients: 1 }]);
