@@ -69,7 +69,7 @@ it('a study can receive a medicine that was started years ago, and both sides ar
     network.timeMs,
   );
   const input = toShareInput(
-    { ...preset, categories: ['medication', 'procedure'] },
+    { ...preset, categories: ['medication', 'procedure'], includeCurrent: true },
     undefined,
     network.timeMs,
   );
