@@ -15,7 +15,7 @@ it('a share opens exactly the planted words that its form promises', async () =>
   await chart.expectAsPromised(chart.preset('opinion'), running, ['zqoldformsvaccineqz']);
   await chart.expectAsPromised(chart.treating());
   await chart.expectAsPromised(chart.longAgo());
-  for (const form of chart.randomForms(byTier(1, 30))) await chart.expectAsPromised(form);
+  for (const form of await chart.randomForms(byTier(1, 30))) await chart.expectAsPromised(form);
   world.wait(250);
   for (const name of PRESET_NAMES) await chart.expectAsPromised(chart.preset(name));
   await chart.expectWholeForDoctor();

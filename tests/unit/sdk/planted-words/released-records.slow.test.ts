@@ -22,7 +22,7 @@ it.each(RELEASES.slice(byTier(-1, 0)))(
     await chart.expectAsPromised(chart.treating());
     for (const name of PRESET_NAMES.slice(byTier(-1, 0))) await chart.expectAsPromised(chart.preset(name));
     await chart.expectAsPromised(chart.preset('opinion'), running);
-    for (const form of chart.randomForms(byTier(1, 30))) await chart.expectAsPromised(form);
+    for (const form of await chart.randomForms(byTier(1, 30))) await chart.expectAsPromised(form);
     await chart.expectWholeForDoctor();
   },
 );
