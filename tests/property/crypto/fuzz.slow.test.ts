@@ -242,8 +242,7 @@ describe(`fuzzing the decoders (seed ${SEED})`, () => {
         {
           seed: SEED,
           numRuns: Number.MAX_SAFE_INTEGER,
-          interruptAfterTimeLimit: 1000 * SECONDS,
-          markInterruptAsFailure: false,
+          plugins: [fc.interruptAfterTimeLimit(1000 * SECONDS)],
         },
       );
     },
@@ -258,7 +257,7 @@ describe(`fuzzing the decoders (seed ${SEED})`, () => {
         // A recovery code has many valid spellings, but they must all decode to the original root.
         if (root_ !== undefined) expect(recoveryCodeOf(root_)).toBe(code);
       }),
-      { seed: SEED, numRuns: 20_000, interruptAfterTimeLimit: 1000 * SECONDS },
+      { seed: SEED, numRuns: 20_000, plugins: [fc.interruptAfterTimeLimit(1000 * SECONDS)] },
     );
   });
 

@@ -84,8 +84,8 @@ function isSentRange({ range: shown, remarks }: Row, { range, doubts, topic, sca
   // A row in its series' unit has a converted and rounded range.
   const isNear = (bound: number, i: number): boolean =>
     bound === shown[i] || Math.abs(bound - (shown[i] ?? NaN)) <= Math.abs(bound) / 100;
-  return (topic.units ?? []).some(({ factor }) =>
-    sent.map((bound) => (bound * factor) / scale.factor).every(isNear),
+  return (topic.units ?? []).some(({ factor, offset = 0 }) =>
+    sent.map((bound) => ((bound - (scale.offset ?? 0)) * factor) / scale.factor + offset).every(isNear),
   );
 }
 
