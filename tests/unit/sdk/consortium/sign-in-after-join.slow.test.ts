@@ -30,6 +30,7 @@ const wire: typeof fetch = async (input, init) => {
     case '/status':
       return jsonResponse(fakeStatus(network, toHex(network.nodes[0]!.id)));
     case '/wraps':
+      if (init?.body === undefined) return jsonResponse({ wraps: [] });
       boxes.set(body().lookup, body().box);
       return new Response(null, { status: 204 });
     case '/unlock':
