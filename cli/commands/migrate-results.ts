@@ -9,9 +9,9 @@ export const migrateResultsCommand: Command = {
   summary: 'list the results that releases before 0.11.0 kept off the worklist',
   description: `
 Opens the results that earlier releases stored for your patients and your teams'. Those that nobody has acknowledged, and that
-are not plainly normal, are added to the inbox. HL7 results that lost their specimen or their organism are corrected and added
-too. No urgent alert is raised, and it is safe to repeat. The patients see in their access histories that you opened their
-records. "phr fhir" does the same at its first start, for the last 90 days.
+are not plainly normal, are added to the inbox. So are HL7 results that lost their specimen or their organism, or that a later
+message wrongly removed, once they are corrected. No urgent alert is raised, and it is safe to repeat. The patients see in
+their access histories that you opened their records. "phr fhir" does the same at its first start, for the last 90 days.
 
 Exit codes: 0 every chart was checked, 3 some could not be.`,
   options: {

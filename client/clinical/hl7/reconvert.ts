@@ -1,28 +1,99 @@
 /**
- * Finds the two fields that earlier releases converted wrongly, by converting the stored originals again. They lost a
- * specimen such as `U^Urine`, and linked susceptibilities to a colony count, or to an organism that was only a guess.
+ * Finds what earlier releases converted wrongly, by converting the stored originals again. They lost a specimen such as
+ * `U^Urine`, linked susceptibilities to a colony count or a guessed organism, and removed the findings that a later message
+ * merely left out.
  */
-import { isFromMessage, isOriginal, originalBytes } from '../codes/hl7-names.ts';
+import { HL7_REPLACED_URL, isFromMessage, isOriginal, originalBytes } from '../codes/hl7-names.ts';
 import { parseTimeZone } from '../datatypes/time-zone.ts';
 import { reportsGrowth } from '../laboratory/microbiology.ts';
 import { createRecordContext } from '../meaning/record-context.ts';
 import { identifyTest } from '../meaning/test-identity.ts';
-import { at, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { applyMessage } from './apply-message.ts';
 import { ChartDraft, Hl7Conflict, isEqual, keyOf } from './chart-draft.ts';
+import { compact } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { parseMessage } from './message.ts';
 import { isWithdrawn } from './revision.ts';
 import { isUtf8, peekHeader } from './segments.ts';
 
+/** Today's reading of a chart's HL7 results, where it differs from the stored one. */
+export interface Reconversion {
+  /** The members to change in each misconverted result. A result whose value has changed since is left alone. */
+  readonly changes: ReadonlyMap<Resource, JsonObject>;
+  /** The next version of each finding that was wrongly removed, and of a report that lost its file with it. */
+  readonly restored: ReadonlyMap<Resource, Resource>;
+}
+
 /**
- * Returns the members to change in each misconverted result. A result whose value has changed since is left alone.
- * @param resources a chart's originals, and the current versions of its results
+ * @param resources a chart's originals, and the current versions of its results and reports
+ * @param earlier their other versions, oldest first
  */
-export function findMisconverted(resources: readonly Resource[]): Map<Resource, JsonObject> {
-  const results = resources.filter((one) => one.resourceType === 'Observation' && isFromMessage(one));
-  const stored = new Map(results.map((one) => [keyOf(one), one]));
+export function reconvert(resources: readonly Resource[], earlier: readonly Resource[]): Reconversion {
   const converted = convertAgain(resources.filter(isOriginal));
+  const stored = byKey(resources);
+  const history = Map.groupBy(earlier, keyOf);
+  const reports = resources.filter(({ resourceType }) => resourceType === 'DiagnosticReport');
+  return {
+    changes: findMisconverted(stored, converted),
+    restored: new Map(reports.flatMap((report) => findRemoved(report, stored, converted, history))),
+  };
+}
+
+type ByKey = ReadonlyMap<string, Resource>;
+
+const byKey = (resources: readonly Resource[]): ByKey => new Map(resources.map((one) => [keyOf(one), one]));
+
+/** Restores nothing unless the originals explain the rest of the report, because a missing one may have corrected it. */
+function findRemoved(
+  report: Resource,
+  stored: ByKey,
+  converted: ByKey,
+  history: ReadonlyMap<string, readonly Resource[]>,
+): [Resource, Resource][] {
+  if (isWithdrawn(report['status'])) return [];
+  const findings: [Resource, Resource][] = [];
+  for (const key of objectsOf(report['result']).map(({ reference }) => String(reference))) {
+    const result = stored.get(key);
+    const today = converted.get(key);
+    if (result === undefined || today === undefined) return [];
+    if (saysTheSame(result, today)) continue;
+    const earlier = history.get(key) ?? [];
+    if (!wasLeftOut(result, earlier)) return [];
+    const wasEdited = !saysTheSame(earlier.findLast((one) => !isMarkedReplaced(one)) ?? today, today);
+    if (!wasEdited) findings.push([result, compact({ ...today, meta: nextMeta(result) })]);
+  }
+  const files = objectsOf(converted.get(keyOf(report))?.['presentedForm']).filter(({ id }) =>
+    findings.some(([removed]) => textOf(id)?.startsWith(String(removed['id']))),
+  );
+  const presentedForm = [...files, ...objectsOf(report['presentedForm'])];
+  return files.length === 0 ? findings : [[report, { ...report, presentedForm }], ...findings];
+}
+
+const isMarkedReplaced = ({ extension }: Resource): boolean => at(extension, 'url') === HL7_REPLACED_URL;
+
+/** Whether a later message removed a result. An import also withdraws the stored record, under the same version number. */
+function wasLeftOut(result: Resource, earlier: readonly Resource[]): boolean {
+  const version = at(result, 'meta', 'versionId');
+  const isSameVersion = (one: Resource): boolean =>
+    version !== undefined && at(one, 'meta', 'versionId') === version;
+  return isWithdrawn(result['status']) && [result, ...earlier.filter(isSameVersion)].some(isMarkedReplaced);
+}
+
+/** An import numbers its versions, and readers take the highest for the current one. */
+function nextMeta({ meta }: Resource): JsonObject | undefined {
+  const [own] = objectsOf(meta);
+  const version = Number(own?.['versionId']);
+  return Number.isSafeInteger(version) ? { ...own, versionId: String(version + 1) } : own;
+}
+
+const saysTheSame = (a: Resource, b: Resource): boolean =>
+  isWithdrawn(a['status']) ? isWithdrawn(b['status']) : !isWithdrawn(b['status']) && hasSameValue(a, b);
+
+function findMisconverted(stored: ByKey, converted: ByKey): Map<Resource, JsonObject> {
+  const results = [...stored.values()].filter(
+    (one) => one.resourceType === 'Observation' && isFromMessage(one),
+  );
   const linked = (result: Resource): Resource | undefined =>
     stored.get(String(at(result, 'derivedFrom', 'reference')));
   return new Map(

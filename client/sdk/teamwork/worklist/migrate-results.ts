@@ -10,6 +10,8 @@ import {
   createRecordContext,
   isFromMessage,
   JUDGED_KEYWORD,
+  KEY_INFORMATION_KEYWORDS,
+  keyInformationSectionFor,
   loadHl7,
   needsLateReview,
   objectsOf,
@@ -28,7 +30,13 @@ import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { Restatement } from '../../records/store/records.ts';
 import { originalOf } from '../../records/store/refiled.ts';
 import { resourceRecord } from '../../records/store/resource-record.ts';
-import { correctionChains, isReplaced, parseRecordResource } from '../../records/store/versions.ts';
+import {
+  correctionChains,
+  currentRecords,
+  isReplaced,
+  oldestFirst,
+  parseRecordResource,
+} from '../../records/store/versions.ts';
 import type { TeamworkClient } from '../teamwork-client.ts';
 
 export interface MigrationQuery {
@@ -49,7 +57,7 @@ export interface Migration {
   readonly patients: number;
   /** The number of results and reports that were added to the inbox. */
   readonly listed: number;
-  /** How many of those got another specimen or organism. */
+  /** How many of those got another specimen or organism, or were restored. */
   readonly corrected: number;
   /** The charts that could not be checked in full, each with the code of its error. Repeat the call for them. */
   readonly unchecked: readonly { readonly patient: Uint8Array; readonly code: string }[];
@@ -113,22 +121,24 @@ async function planChart(
   sinceMs: number,
   options: CallOptions,
 ): Promise<{ repairs: Restatement[]; isComplete: boolean }> {
-  const { entries, resources, isComplete } = await openEarlierResults(client, patient, sinceMs, options);
+  const { entries, opened, isComplete } = await openEarlierResults(client, patient, sinceMs, options);
   if (entries.length === 0) return { repairs: [], isComplete };
-  const [{ birthDate }, shown, misconverted] = await Promise.all([
+  const [{ birthDate }, shown, reconverted] = await Promise.all([
     client.alerts.writerLimits(patient, options),
     findShown(client, patient, entries, options),
-    entries.some(({ resource }) => isFromMessage(resource))
-      ? loadHl7().then(({ findMisconverted }) => findMisconverted(resources), throwUnreachable)
-      : undefined,
+    entries.some(({ resource }) => isFromMessage(resource)) ? reconvertMessages(opened) : undefined,
   ]);
+  const resources = resourcesOf(opened.filter(({ hit }) => !isReplaced(hit)));
   // Today's limits for this patient say nothing about an earlier value.
   const context: RecordContext = { ...createRecordContext(resources, { nowMs: 0 }), birthDate, limits: {} };
   const seen = new Set<unknown>(entries.filter(shown).map(({ resource }) => resource));
   const repairs = entries.flatMap((entry): Restatement[] => {
     const { resource } = entry;
-    const changes = misconverted?.get(resource);
-    if (changes && !wasEdited(entry, changes)) return [repair(entry, changes)];
+    const restored = reconverted?.restored.get(resource);
+    if (restored) return [repair(entry, restored)];
+    const changes = reconverted?.changes.get(resource);
+    if (changes && !wasEdited(entry, changes)) return [repair(entry, { ...resource, ...changes })];
+    if (isUnfoundBloodGroup(entry)) return [repair(entry)];
     // Whoever has been shown a report's result has seen the report.
     const results = objectsOf(resource['result']).map((one) => context.resolve(one, resource));
     const nowMs = originalOf((sameVersions(entry)[0] ?? entry.current).hit).timeMs;
@@ -138,13 +148,28 @@ async function planChart(
   return { repairs, isComplete };
 }
 
+const resourcesOf = (records: readonly OpenedRecord[]): Resource[] =>
+  records.flatMap((one) => parseRecordResource(one) ?? []);
+
+async function reconvertMessages(opened: readonly OpenedRecord[]) {
+  const { reconvert } = await loadHl7().catch(throwUnreachable);
+  const current = new Set(currentRecords(opened));
+  const earlier = opened.filter((one) => !current.has(one)).toSorted((a, b) => oldestFirst(a.hit, b.hit));
+  return reconvert(resourcesOf([...current]), resourcesOf(earlier));
+}
+
+/** Whether the first screen misses a blood group or an antibody, because its writer did not know its name. */
+const isUnfoundBloodGroup = ({ current, resource }: Entry): boolean =>
+  keyInformationSectionFor(resource) === 'blood-group' &&
+  !current.keywords.some(({ keyword }) => KEY_INFORMATION_KEYWORDS.includes(keyword));
+
 /** Opens the results of the period that today's code did not write, with their specimens and original messages. */
 async function openEarlierResults(
   { records }: TeamworkClient,
   patient: Uint8Array,
   sinceMs: number,
   options: CallOptions,
-): Promise<{ entries: Entry[]; resources: Resource[]; isComplete: boolean }> {
+): Promise<{ entries: Entry[]; opened: OpenedRecord[]; isComplete: boolean }> {
   let isComplete = true;
   const find = async (
     anyOf: string[],
@@ -164,7 +189,7 @@ async function openEarlierResults(
   const isRecent = ({ timeMs }: Hit): boolean => timeMs >= sinceMs;
   const chains = correctionChains(results).filter((chain) => chain.some(isRecent));
   const isEarlier = (hit: Hit): boolean => !isReplaced(hit) && !judged.has(idOf(hit));
-  if (!chains.flat().some(isEarlier)) return { entries: [], resources: [], isComplete };
+  if (!chains.flat().some(isEarlier)) return { entries: [], opened: [], isComplete };
 
   const others = (await find(['type:specimen', 'hl7'])).filter(isRecent);
   const wanted = new Map([...chains.flat(), ...others].map((hit) => [idOf(hit), hit]));
@@ -175,10 +200,7 @@ async function openEarlierResults(
     const resource = current && parseRecordResource(current);
     return current && resource ? [{ versions, current, resource }] : [];
   });
-  const resources = [...opened.values()].flatMap((one) =>
-    isReplaced(one.hit) ? [] : (parseRecordResource(one) ?? []),
-  );
-  return { entries, resources, isComplete };
+  return { entries, opened: [...opened.values()], isComplete };
 }
 
 /** The current version, and those that it only repeats, as one with a study's label does. */
@@ -214,14 +236,14 @@ const wasEdited = ({ versions }: Entry, changes: JsonObject): boolean =>
   );
 
 /** A version with today's keywords, which is marked in the inbox. */
-function repair({ current, resource }: Entry, changes?: JsonObject): Restatement {
-  const changed = changes && utf8(JSON.stringify(withExactDecimals({ ...resource, ...changes })));
+function repair({ current, resource }: Entry, next?: Resource): Restatement {
+  const changed = next && utf8(JSON.stringify(withExactDecimals(next)));
   const { category, period: month } = current.hit.compartment;
   const stored = current.keywords
     .map(({ keyword }) => keyword)
     .filter((one) => !/^(?:flag|alert):/.test(one));
   const bytes = changed ?? current.resource;
-  const { keywords } = resourceRecord(resource, { bytes, category, month, keywords: stored });
+  const { keywords } = resourceRecord(next ?? resource, { bytes, category, month, keywords: stored });
   return {
     record: current,
     change: {

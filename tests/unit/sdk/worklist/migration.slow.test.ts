@@ -6,8 +6,8 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { DAY_MS } from '#base';
 import { Options } from '#cli';
 import { toHex, utf8 } from '#crypto';
-import { at, LOINC, parseResource, type Resource } from '#client/clinical';
-import type { PhrClient } from '#client/sdk';
+import { at, LOINC, objectsOf, parseResource, type Resource } from '#client/clinical';
+import type { Chart, PhrClient } from '#client/sdk';
 import { migrateAtFirstStart } from '../../../../cli/commands/fhir/first-start.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
@@ -207,6 +207,116 @@ it('takes from a susceptibility the organism that 0.9.0 only guessed', async () 
   const { entries } = await gp.chart({ patient }).search({ type: 'Observation' });
   const linked = entries.filter(({ resource }) => at(resource, 'derivedFrom') !== undefined);
   expect(linked.map(({ resource }) => at(resource, 'code', 'text'))).toEqual(['Ciprofloxacin']);
+});
+
+const pdf = (text: string): string => `^AP^PDF^Base64^${btoa(`%PDF-1.4\n${text}\n%%EOF`)}`;
+const CARCINOMA = 'TX|DX^Diagnosis|A|Invasive ductal carcinoma.||||||F';
+const BENIGN = 'TX|DX^Diagnosis|B|Benign breast tissue.||||||F';
+
+/** Has 0.10.0 import one more message about the same biopsy. */
+async function importBiopsy(world: World, hour: number, result: string): Promise<void> {
+  const collected = new Date(world.network.genesis.timeMs - 2 * DAY_MS).toISOString().slice(0, 10);
+  const day = hl7Time(collected);
+  const text = [
+    `MSH|^~\\&|LAB|EAST|||${day}${hour}00+0100||ORU^R01|M${hour}|P|2.5.1`,
+    'PID|1||77^^^EAST^MR||Example^pat||19410302',
+    `OBR|1||H1|H^Histology|||${day}0800${'|'.repeat(18)}F`,
+    `OBX|1|${result}`,
+  ].join('\r');
+  const [released, { sdk }] = [await releasedClient('0.10.0', world, 'partner'), await releasedSdk('0.10.0')];
+  await released.chart({ patient: world.patient }).import(sdk.blobSource(new File([text], `${hour}.hl7`)));
+}
+
+async function findingsIn(chart: Chart): Promise<unknown[]> {
+  const { entries } = await chart.search({ type: 'Observation' });
+  const standing = entries.filter(({ resource }) => resource!['status'] !== 'entered-in-error');
+  return standing.map(({ resource }) => String(resource!['valueString'])).toSorted();
+}
+
+it('restores a diagnosis that 0.10.0 removed for a second specimen', async () => {
+  using world = await openPractice();
+  await importBiopsy(world, 10, CARCINOMA);
+  await importBiopsy(world, 12, BENIGN);
+  const gp = await world.fresh('gp');
+  const chart = gp.chart({ patient: world.patient });
+  for (const item of (await gp.worklist.list()).items) await gp.worklist.acknowledge(item);
+  expect(await findingsIn(chart)).toEqual(['Benign breast tissue.']);
+
+  expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ corrected: 1, unchecked: [] });
+  expect(await findingsIn(chart)).toEqual(['Benign breast tissue.', 'Invasive ductal carcinoma.']);
+  expect(await worklistOf(world)).toMatchObject({ results: [{ valueString: 'Invasive ductal carcinoma.' }] });
+  expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 0 });
+});
+
+it('restores a PDF that 0.10.0 removed for a second one', async () => {
+  using world = await openPractice();
+  await importBiopsy(world, 10, `ED|R^Report||${pdf('left')}||||||F`);
+  await importBiopsy(world, 12, `ED|R^Report|1|${pdf('right')}||||||F`);
+  const gp = await world.fresh('gp');
+  const files = async (): Promise<unknown> =>
+    (await gp.chart({ patient: world.patient }).search({ type: 'DiagnosticReport' })).entries.map(
+      ({ resource }) =>
+        objectsOf(resource!['presentedForm']).map(({ data }) => atob(String(data)).split('\n')[1]),
+    );
+  expect(await files()).toEqual([['right']]);
+  await gp.worklist.migrateResults(EVERYTHING);
+  expect(await files()).toEqual([['left', 'right']]);
+  expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 0 });
+});
+
+it.each(['corrected', 'erased', 'edited', 'struck', 'withheld'] as const)(
+  'shows a colleague no removed diagnosis that was %s',
+  async (fate) => {
+    using world = await World.open(7);
+    await world.enrol();
+    const { patient } = world;
+    await world.claim();
+    await importBiopsy(world, 10, CARCINOMA);
+    const released = (await releasedClient('0.10.0', world, fate === 'erased' ? 'pat' : 'gp')).chart({
+      patient,
+    });
+    const [first] = (await released.search({ type: 'Observation' })).entries;
+    if (fate === 'erased') await released.erase([first!]);
+    if (fate === 'edited')
+      await released.update(first!, { ...first!.resource!, valueString: 'In situ only.' });
+    if (fate === 'struck') await released.update(first!, { ...first!.resource!, status: 'entered-in-error' });
+    if (fate === 'withheld') await released.withhold(first!);
+    await importBiopsy(
+      world,
+      12,
+      fate === 'corrected' ? 'TX|DX^Diagnosis||Benign breast tissue.||||||C' : BENIGN,
+    );
+    const gp = await world.fresh('gp');
+    const terms = {
+      categories: ['laboratory', 'procedure', 'other'],
+      expiresAtMs: world.now + DAY_MS,
+    } as const;
+    const { grant } = await gp.chart({ patient }).share({ ...terms, delegate: await world.id('bob') });
+
+    expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ unchecked: [] });
+    const invasive = 'Invasive ductal carcinoma.';
+    expect(await findingsIn((await world.fresh('bob')).chart({ grant }))).not.toContain(invasive);
+    expect((await findingsIn(gp.chart({ patient }))).includes(invasive)).toBe(fate === 'withheld');
+  },
+);
+
+it('brings a blood group that 0.10.0 stored as "Grp" to the first screen', async () => {
+  using world = await openPractice();
+  const answer = (text: string): Fact =>
+    changed(NORMAL, {
+      code: { text },
+      valueQuantity: undefined,
+      referenceRange: undefined,
+      valueString: 'O Rh negative',
+    });
+  await store(world, '0.10.0', { group: answer('Grp') }, 800);
+  const shown = async (): Promise<string> =>
+    JSON.stringify(await (await world.fresh('gp')).chart({ patient: world.patient }).keyInformation());
+  expect(await shown()).not.toContain('O Rh negative');
+  const gp = await world.fresh('gp');
+  expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 1 });
+  expect(await shown()).toContain('O Rh negative');
+  expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 0 });
 });
 
 it('keeps a withheld result out of a share, and shows the colleague the others', async () => {
