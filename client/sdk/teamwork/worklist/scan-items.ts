@@ -10,6 +10,8 @@ import {
   renderPhrase,
   withOrigin,
   type Resource,
+  type ResourceDisplay,
+  type UrgentSide,
 } from '#client/clinical';
 import type { AlertEpisode } from '../../writing/alerts/alert-list.ts';
 import { episodeDetails, episodeText } from './episode-text.ts';
@@ -43,9 +45,15 @@ const onlyDate = (date: string | undefined): Pick<WorkItem, 'date'> => (isCalend
 const episodesIn = ({ episodes }: ListedScan['alerts'][number]): AlertEpisode[] =>
   episodes.map(({ json }) => JSON.parse(json) as AlertEpisode);
 
+/** A value is displayed by the default limits for an adult, but a child's or a patient's own limits may have raised its alert. */
+function markedAs(side: UrgentSide | undefined, display: ResourceDisplay): ResourceDisplay {
+  if (side === undefined || display.parts.length > 0 || display.flags.includes(side)) return display;
+  return { ...display, flags: ['critical', side], valueFlags: ['critical', side] };
+}
+
 const urgentValues = (scan: ListedScan, nowMs: number): WorkItem[] =>
   scan.alerts.flatMap((stored): WorkItem | [] => {
-    const { id, json, origin, records, isSettled, ...alert } = stored;
+    const { id, json, origin, records, isSettled, side, ...alert } = stored;
     if (isSettled) return [];
     const episodes = episodesIn(stored);
     const resource = withOrigin(JSON.parse(json) as Resource, origin);
@@ -53,7 +61,7 @@ const urgentValues = (scan: ListedScan, nowMs: number): WorkItem[] =>
     const line =
       resource['code'] === undefined
         ? 'An urgent value that could not be read'
-        : renderDisplayLine(display, ENGLISH_DISPLAY_MESSAGES);
+        : renderDisplayLine(markedAs(side, display), ENGLISH_DISPLAY_MESSAGES);
     const change = alert.isWithdrawn ? 'withdrawn' : 'corrected';
     // One record can hold several urgent values. A further reading of the same value is nothing new, but a further episode is.
     const content = episodes.length === 0 ? json : JSON.stringify({ ...resource, effectiveDateTime: null });

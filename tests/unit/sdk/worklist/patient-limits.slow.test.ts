@@ -21,6 +21,15 @@ it('running clients and devices follow a corrected date of birth', async () => {
   expect(await listed(await world.as('gp'))).toContainEqual(['urgent-value', ...urgent.toSorted()]);
 });
 
+it('marks an infant’s urgent value by her own limits', async () => {
+  using world = await World.open();
+  await world.enrol();
+  await correctToInfant(world);
+  await add(world, 'gp', pulse(55));
+  const [item] = (await (await world.as('gp')).worklist.list()).items;
+  expect(item!.text).toContain('55/min (critical, low)');
+});
+
 it('a further Patient without a date of birth does not make a child an adult', async () => {
   using world = await World.open();
   await world.enrol();
