@@ -3,40 +3,14 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { fromHex, toHex } from '#crypto';
 import { emptyProfile } from '#client/sdk';
-import { COMMON_HANDLERS } from '../../../../dashboard/app/worker/calls.ts';
-import { loadAuditEntries } from '../../../../dashboard/app/worker/patient/audit-entries.ts';
-import { ownChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
-import { staffCalls } from '../../../../dashboard/app/worker/staff-calls.ts';
-import { CAST } from '../../../sim/lifetimes/cast.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { fakeWorkerContext } from './helpers.ts';
+import { callsIn } from './as-person.ts';
 
 let world: World;
 let patient: string;
 let grant: string;
 
-const CALLS = { ...Object.fromEntries(COMMON_HANDLERS), ...staffCalls };
-const idOf = async (name: string) => toHex(await world.id(name));
-
-/** Makes a page's call as this person. `office` is an administrator of the patient's institution. */
-async function as(name: string, call: string, input?: object) {
-  const client = name === 'office' ? world.administratorOf('pat') : await world.as(name);
-  return await CALLS[call](fakeWorkerContext(client, CAST[name]?.role ?? 'administrator'), input);
-}
-
-/** Those of the people whose page gets the text from this call. */
-async function whoSees(text: string, people: string, call: string, input?: object): Promise<string> {
-  const sees = async (name: string) =>
-    JSON.stringify(
-      await as(name, call, name === 'pat' ? { ...input, patient: '' } : input).catch(() => ''),
-    ).includes(text);
-  const found = [];
-  for (const name of people.split(' ')) if (await sees(name)) found.push(name);
-  return found.join(' ');
-}
-
-const history = async () =>
-  (await loadAuditEntries(ownChartAccess(fakeWorkerContext(await world.as('pat'))), 200)).rows;
+const { idOf, as, whoSees, history } = callsIn(() => world);
 const timeline = (more: object = {}) => ({ patient, count: 50, ...more });
 const share = (by: string, to: string, more: object) =>
   idOf(to).then((delegate) =>
@@ -264,8 +238,7 @@ it('administrator.standing.suspend.care-goes-on, team.renewal.members', async ()
   expect(await whoSees('zqlatex', 'alice mum', 'record.getKeyInformation', { patient })).toBe('alice mum');
   expect(await whoSees('zqlatex', 'bob', 'record.getKeyInformation', { patient: '', grant })).toBe('bob');
   await world.suspend('chief');
-  const context = fakeWorkerContext(world.administratorOf('chief'), 'administrator');
-  const { members, renewal } = await CALLS['team.getMembers'](context, {
+  const { members, renewal } = await as('office1', 'team.getMembers', {
     team: toHex(await world.team('ward')),
   });
   expect(members.filter(({ isSuspended }) => isSuspended)).toMatchObject([
