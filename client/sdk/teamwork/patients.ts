@@ -6,7 +6,13 @@ import { tolerateFailure } from '../network/transport/tolerate-failure.ts';
 import { readPatientName, type PatientName } from './teams/patient-name.ts';
 import type { TeamworkClient } from './teamwork-client.ts';
 import { withoutAudit } from './worklist/care-facts.ts';
-import { currentCareIndex, isInCharge, type CareIndex } from './worklist/care-index.ts';
+import {
+  currentCareIndex,
+  fullPeriodsIn,
+  isInCharge,
+  type CareIndex,
+  type CarePatient,
+} from './worklist/care-index.ts';
 import {
   byPersonName,
   loadNames,
@@ -56,21 +62,24 @@ export async function nameOf(
   return (await reading.catch(tolerateFailure(options))) ?? person;
 }
 
-/** The patients with the names that the index already has, in name order. It opens no record. */
-export async function patientsIn(index: CareIndex): Promise<PatientInCare[]> {
-  const byId = new Map<string, PatientInCare>();
-  for (const entry of index.patients) {
+/** Those of the entries who are in care now, for a member of these teams. */
+export const patientsAmong = (entries: readonly CarePatient[], teams: CareIndex['teams']): PatientInCare[] =>
+  entries.flatMap((entry) => {
     const { id, facts } = entry;
-    if (facts.isErased || (facts.own?.status !== 'active' && facts.periods.length === 0)) continue;
-    byId.set(id, {
+    if (facts.isErased || (facts.own?.status !== 'active' && facts.periods.length === 0)) return [];
+    return {
       patient: fromHex(id),
       person: personOf(entry),
       teams: facts.periods.map(({ team }) => fromHex(team)),
-      hasKeys: isInCharge(entry) || index.fullPeriods(entry).length > 0,
+      hasKeys: isInCharge(entry) || fullPeriodsIn(teams, entry).length > 0,
       // Undoing a merge writes no record, but changes the revision.
       version: `${recordVersion(entry)}/${withoutAudit(facts.revision)}`,
-    });
-  }
+    };
+  });
+
+/** The patients with the names that the index already has, in name order. It opens no record. */
+export async function patientsIn(index: CareIndex): Promise<PatientInCare[]> {
+  const byId = new Map(patientsAmong(index.patients, index.teams).map((one) => [toHex(one.patient), one]));
   for (const { chart, facts, marks } of await watchedCharts(index)) {
     if (chart.grant === null || !chart.mayTreat) continue;
     byId.set(chart.patient, {

@@ -1,42 +1,18 @@
 /**
- * Measures a recall over small charts on the in-memory network: the list of patients on a new device, a first run, and a
- * second after ten charts have changed. The processor times include the work of the nodes.
+ * Measures a recall over small charts on the in-memory network: a first run on a new device, which has no list of patients,
+ * and a second after ten charts have changed. The processor times include the work of the nodes.
  *
- * `node tests/bench/client/recall.ts [charts, ascending]`
+ * `node tests/bench/client/recall.ts [charts, ...]`
  */
 import assert from 'node:assert';
-import { DAY_MS } from '#base';
-import { resourceRecord, type PhrClient } from '#client/sdk';
-import { World } from '../../sim/lifetimes/world.ts';
-import { coded, observation, part } from '../../unit/clinical/results.ts';
+import type { PhrClient } from '#client/sdk';
+import { useNetworkDate } from '../../unit/sdk/scale/network-date.ts';
+import { condition, DIABETIC_EVERY } from '../../unit/sdk/scale/recall-practice.ts';
+import { openRecallPractice } from '../../unit/sdk/scale/saved-worlds.ts';
 
 const QUERY = { condition: 'diabetes', test: 'HbA1c', above: 64, unit: 'mmol/mol', olderThanMonths: 6 };
-/** One patient in ten has diabetes, and half of those are due. */
-const DIABETIC_EVERY = 10;
 const CHANGED = 10;
-
-const world = await World.open();
-const gp = await world.as('gp');
-const team = await world.team('practice');
-const patients: Uint8Array[] = [];
-
-const condition = (code: string) => ({
-  resourceType: 'Condition',
-  code: coded('http://hl7.org/fhir/sid/icd-10', code),
-});
-const a1c = (value: number, days: number) =>
-  observation(part('59261-8', [value, 'mmol/mol']), {
-    effectiveDateTime: new Date(world.now - days * DAY_MS).toISOString(),
-  });
-
-async function addChart(i: number): Promise<void> {
-  const profile = { given: 'Pat', family: `Family${i}`, birthDate: '1961-04-12', contact: '555 0100' };
-  const { patient } = await gp.cards.enrol({ profile, team, emergency: false, identifiers: [] });
-  const diagnosis = condition(i % DIABETIC_EVERY === 0 ? 'E11.9' : 'I10');
-  const resources = [diagnosis, a1c(50, 300), a1c(i % (2 * DIABETIC_EVERY) === 0 ? 70 : 50, 100)];
-  await gp.records.upload({ patient, records: resources.map((one) => resourceRecord(one)) });
-  patients.push(patient);
-}
+const WARM_UP_CHARTS = 20;
 
 const processorSeconds = (since: NodeJS.CpuUsage): number => {
   const { user, system } = process.cpuUsage(since);
@@ -54,15 +30,17 @@ async function measure(run: string, doctor: PhrClient, changed: number): Promise
   assert.equal(opened, changed);
 }
 
-for (const charts of process.argv.length > 2 ? process.argv.slice(2).map(Number) : [200, 2_000]) {
-  const start = process.cpuUsage();
-  while (patients.length < charts) await addChart(patients.length);
-  console.log({ charts, setUpSeconds: processorSeconds(start) });
-  const doctor = await world.fresh('partner');
-  const listing = process.cpuUsage();
-  await doctor.patients();
-  console.log({ run: 'list of patients', seconds: processorSeconds(listing) });
+async function measurePractice(charts: number): Promise<void> {
+  const { network, patients } = await openRecallPractice(charts);
+  using _ = useNetworkDate(network);
+  const doctor = network.client(network.person('partner'));
   await measure('first', doctor, charts);
+  const gp = network.client(network.person('gp'));
   for (const patient of patients.slice(-CHANGED)) await gp.createResource(condition('J45'), { patient });
   await measure('again', doctor, CHANGED);
 }
+
+// The first practice also pays for loading the sources of the SDK and the nodes.
+await measurePractice(WARM_UP_CHARTS);
+for (const charts of process.argv.length > 2 ? process.argv.slice(2).map(Number) : [200, 2_000])
+  await measurePractice(charts);

@@ -60,13 +60,15 @@ export interface RecallProgress {
   readonly unchecked: readonly UncheckedChart[];
   /** The number of patients who have been looked at, of `total`. */
   readonly done: number;
-  readonly total: number;
+  /** Undefined while a new device is still loading a long list of patients. */
+  readonly total: number | undefined;
   /** How many of their charts were opened. The others were unchanged, or could not be checked. */
   readonly opened: number;
 }
 
 /** The result of `client.recall`. */
 export interface RecallList extends RecallProgress {
+  readonly total: number;
   /** Whether every chart was checked. */
   readonly complete: boolean;
   /** The rows and then the unchecked charts, for a spreadsheet. */

@@ -15,6 +15,7 @@ import { currentCareIndex, type CareIndex } from '../worklist/care-index.ts';
 import { byPersonName } from '../worklist/patient-names.ts';
 import { recallCsv } from './csv.ts';
 import { dueOf } from './due.ts';
+import { readFirstPatients } from './first-patients.ts';
 import { readChart, type ChartFindings, type ChartQuestion } from './read-chart.ts';
 import type {
   RecallList,
@@ -62,52 +63,62 @@ export async function listRecall(
 ): Promise<RecallList> {
   checkRecall(query);
   const { team } = query;
-  const index = await currentCareIndex(client, options);
-  if (team && !index.teamIds.includes(toHex(team))) throw errorFor('not-in-team');
-  const patients = (await patientsIn(index)).filter(
-    ({ teams }) => !team || teams.some((id) => equalBytes(id, team)),
-  );
-  const run = new RecallRun(index, query, patients.length, options);
+  const isAsked = ({ teams }: PatientInCare): boolean => !team || teams.some((id) => equalBytes(id, team));
+  const run = new RecallRun(client, query, options);
   let size = FIRST_BATCH_PATIENTS;
-  for (let done = 0; done < patients.length; size = Math.min(2 * size, BATCH_PATIENTS_MAX)) {
-    throwIfAborted(options);
-    await run.check(patients.slice(done, done + size));
-    done = Math.min(done + size, patients.length);
-    onProgress?.({ what: 'searched', done, total: patients.length });
-    if (done < patients.length) onPartial?.(run.progress());
-  }
-  const list = run.progress();
+  const checkAll = async (patients: readonly PatientInCare[], total?: number): Promise<void> => {
+    for (let from = 0; from < patients.length; from += size, size = Math.min(2 * size, BATCH_PATIENTS_MAX)) {
+      throwIfAborted(options);
+      await run.check(patients.slice(from, from + size));
+      const list = run.progress();
+      if (total !== undefined) onProgress?.({ what: 'searched', done: list.done, total });
+      if (list.done !== total) onPartial?.({ ...list, total });
+    }
+  };
+  const first = onPartial ? (await readFirstPatients(client, options)).filter(isAsked) : [];
+  await checkAll(first);
+
+  const index = await run.index();
+  if (team && !index.teamIds.includes(toHex(team))) throw errorFor('not-in-team');
+  const checked = new Set(first.map(({ patient }) => toHex(patient)));
+  const rest = (await patientsIn(index)).filter((one) => isAsked(one) && !checked.has(toHex(one.patient)));
+  const total = first.length + rest.length;
+  await checkAll(rest, total);
+  const list = { ...run.progress(), total };
   return { ...list, complete: list.unchecked.length === 0, csv: recallCsv(list) };
 }
 
 class RecallRun {
-  readonly #index: CareIndex;
+  readonly #client: TeamworkClient;
   readonly #query: RecallQuery;
   readonly #question: ChartQuestion;
-  readonly #total: number;
   readonly #options: CallOptions;
   readonly #rows: RecallRow[] = [];
   readonly #unchecked: UncheckedChart[] = [];
+  #index: Promise<CareIndex> | undefined;
   #done = 0;
   #opened = 0;
 
-  constructor(index: CareIndex, query: RecallQuery, total: number, options: CallOptions) {
+  constructor(client: TeamworkClient, query: RecallQuery, options: CallOptions) {
     const { condition, test, unit } = query;
-    this.#index = index;
+    this.#client = client;
     this.#query = query;
-    this.#question = { conditions: parseConditions(condition), test, unit, nowMs: nowOf(index.client) };
-    this.#total = total;
+    this.#question = { conditions: parseConditions(condition), test, unit, nowMs: nowOf(client) };
     this.#options = options;
   }
 
-  progress(): RecallProgress {
+  /** The whole list of patients, which is loaded when it is first needed. */
+  index(): Promise<CareIndex> {
+    return (this.#index ??= currentCareIndex(this.#client, this.#options));
+  }
+
+  progress(): Omit<RecallProgress, 'total'> {
     const byName = (a: RecallRow | UncheckedChart, b: RecallRow | UncheckedChart): number =>
       byPersonName(a.person, b.person);
     return {
       rows: this.#rows.sort(byName).slice(),
       unchecked: this.#unchecked.sort(byName).slice(),
       done: this.#done,
-      total: this.#total,
       opened: this.#opened,
     };
   }
@@ -120,7 +131,7 @@ class RecallRun {
       .filter((one) => this.#remembered(one) === undefined)
       .map(({ patient }) => patient);
     if (changed.length > 0)
-      await this.#index.client.records.lookAhead(changed, reading).catch(tolerateFailure(reading));
+      await this.#client.records.lookAhead(changed, reading).catch(tolerateFailure(reading));
     const outcomes = await Promise.allSettled(readable.map((one) => this.#read(one, reading)));
     throwIfAborted(this.#options);
     const outages = outcomes.flatMap((one) =>
@@ -135,7 +146,9 @@ class RecallRun {
       if (findings) this.#addRow(one, findings);
       if (findings?.complete) return;
       const unread = grant ? 'shared' : 'no-keys';
-      const person = findings?.person.name ? findings.person : await nameOf(this.#index, one, this.#options);
+      const person = findings?.person.name
+        ? findings.person
+        : await nameOf(await this.index(), one, this.#options);
       const reason = findings ? 'incomplete' : outcome ? 'failed' : unread;
       this.#unchecked.push({ patient, person, reason, ...(grant && { grant }) });
     };
@@ -149,13 +162,13 @@ class RecallRun {
   }
 
   #remembered(one: PatientInCare): Remembered | undefined {
-    const last = remembered(this.#index.client).get(toHex(one.patient));
+    const last = remembered(this.#client).get(toHex(one.patient));
     return last?.mark === this.#markOf(one) && this.#question.nowMs < last.readMs + DAY_MS ? last : undefined;
   }
 
   /** Resolves once the patient's access history has the recall, as a search that names its records. */
   async #read(one: PatientInCare, reading: CallOptions): Promise<ChartFindings> {
-    const { client } = this.#index;
+    const client = this.#client;
     const { nowMs } = this.#question;
     const last = this.#remembered(one);
     if (last && nowMs < last.reportedMs + HOUR_MS) return last.findings;

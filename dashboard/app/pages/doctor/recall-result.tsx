@@ -90,10 +90,15 @@ function questionText(
 }
 
 function Status({ view: { rows, unchecked, done, total, csv } }: { view: RecallView }) {
-  if (csv === undefined)
+  if (csv === undefined || total === undefined)
     return (
       <>
-        <ProgressBar step={{ what: 'recall', done, total }} label={t('recall.progress', { done, total })} />
+        <ProgressBar
+          step={{ what: 'recall', done, total: total ?? 0 }}
+          label={
+            total === undefined ? t('recall.progress.first', { done }) : t('recall.progress', { done, total })
+          }
+        />
         <div class="actions">
           <Button kind="secondary" onClick={() => (lastRecall.value = undefined)}>
             {t('recall.stop')}

@@ -17,6 +17,7 @@ import { buildMonitoredChart } from './monitored-chart.ts';
 import { useNetworkDate } from './network-date.ts';
 import { showChart } from './page-calls.ts';
 import { buildOrdinaryChart, buildPractice, buildWard, type RealisticWorld } from './realistic-world.ts';
+import { buildRecallPractice } from './recall-practice.ts';
 import { historyRecord } from './stay-records.ts';
 
 const ROOT = join(import.meta.dirname, '../../../..');
@@ -25,7 +26,7 @@ const SOURCES = [
   '{base,crypto,consensus,node/api,node/proxy,client/sdk,client/clinical,servers/gateway}/**/*.ts',
   'testing/*.ts',
   'tests/unit/sdk/support/*.ts',
-  'tests/unit/sdk/scale/{realistic-world,aged-charts,audit-lines,grown-charts,monitored-chart,direct-writer,stay-records,page-calls}.ts',
+  'tests/unit/sdk/scale/{realistic-world,aged-charts,audit-lines,grown-charts,monitored-chart,direct-writer,stay-records,page-calls,recall-practice}.ts',
 ];
 
 interface SavedWorld extends Omit<RealisticWorld, 'network'> {
@@ -62,6 +63,9 @@ export const openMonitoredChart = (
 
 export const openPractice = (size: Parameters<typeof buildPractice>[0]): Promise<RealisticWorld> =>
   openWorld(`practice-${size.patients}-patients`, () => buildPractice(size));
+
+export const openRecallPractice = (charts: number): Promise<RealisticWorld> =>
+  openWorld(`recall-${charts}-charts`, () => buildRecallPractice(charts));
 
 export const openGrownChart = (kind: GrownChart, size: number): Promise<RealisticWorld> =>
   openWorld(`${kind}-${size}`, () => buildGrownChart(kind, size));

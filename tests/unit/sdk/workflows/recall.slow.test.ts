@@ -1,8 +1,10 @@
 /** A practice's recall list, over charts that were written by every route. */
 import { afterEach, expect, it, vi } from 'vitest';
 import { DAY_MS } from '#base';
-import { toHex } from '#crypto';
+import { encode, toHex } from '#crypto';
+import { listCountKey, listItemKey } from '#consensus/ledger';
 import { blobSource } from '#client/sdk';
+import { FIRST_PATIENTS_MAX } from '../../../../client/sdk/teamwork/recall/first-patients.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { coded, observation, part, snomed } from '../../clinical/results.ts';
 import { hl7Time, openHospital } from '../support/hospital.ts';
@@ -130,4 +132,44 @@ it('lists who is due in any spelling, names what it could not check, and opens o
     unchecked: [{ person: { name: 'SUBCODE, pat' }, reason: 'no-keys' }],
     complete: false,
   });
+});
+
+it('begins with the newest patients while a new device lacks a long list, and checks nobody twice', async () => {
+  using world = await World.open();
+  const gp = await world.as('gp');
+  const team = await world.team('practice');
+  const patients = [];
+  for (const name of ['old', 'new', 'pat']) {
+    const { patient } = await world.enrol(name, { by: 'gp' });
+    await gp.chart({ patient }).create(condition(icd('E11')));
+    patients.push(patient);
+  }
+  await world.refer('gp', 'ward');
+  await (await world.as('chief')).carePeriods.end(world.patient, await world.team('ward'));
+  // Repeats of the last two patients stand in for a long list.
+  const lengthen = (owner: Uint8Array, listed: number) => {
+    const items = Array.from({ length: 2 * FIRST_PATIENTS_MAX }, (_, i) => [
+      listItemKey('team-patients', owner, listed + i),
+      patients[1 + (i % 2)],
+    ]);
+    const count = [listCountKey('team-patients', owner), encode([listed + items.length])];
+    world.network.state = world.network.state.with([count, ...items]);
+    world.network.commit([]);
+  };
+  lengthen(team, 3);
+  lengthen(await world.team('ward'), 1);
+  const recall = async (client) => {
+    const parts = [];
+    const list = await client.recall(QUERY, {
+      onPartial: ({ rows, total }) => parts.push([rows.length, total]),
+    });
+    return { parts, rows: list.rows.length, total: list.total, opened: list.opened, complete: list.complete };
+  };
+
+  const partner = await world.fresh('partner');
+  const whole = { rows: 3, total: 3, complete: true };
+  expect(await recall(partner)).toEqual({ ...whole, parts: [[2, undefined]], opened: 3 });
+  expect(await recall(partner)).toEqual({ ...whole, parts: [], opened: 0 });
+  // The ward has discharged one of them, and never had the other.
+  expect(await recall(await world.fresh('chief'))).toMatchObject({ parts: [], rows: 0, total: 0 });
 });
