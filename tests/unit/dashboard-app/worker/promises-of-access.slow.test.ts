@@ -327,3 +327,46 @@ it('doctor.cover.restore.text, team.end-cover.text, alerts.request-erasure.text'
     soft(await outcomeOf((await world.as(name)).erasure.cancel(world.patient)), name).toBe('ok');
   }
 });
+
+it('team.fill.text, team.form.name.hint, team.refer.shorter.text, contact.answerers, contact.ward, contact.colleague, account.number.who', async () => {
+  await withAccount();
+  const [ward, casualty] = [await teamOf('ward'), await teamOf('casualty')];
+  await world.refer('alice', 'ward');
+  await as('nurse', 'team.fillRoster', { team: ward });
+  soft((await linesOf('nurse')).map(({ action }) => action)).toContain('open');
+  soft(await whoSees('"ward"', 'dad rosa', 'team.listAllTeams', { chosen: ward })).toBe('dad rosa');
+  const stranger = await world.as('rosa');
+  soft((await stranger.carePeriods.of(world.patient)).periods.map(({ team }) => toHex(team))).toEqual([ward]);
+  soft(await readers('rosa')).toBe('');
+
+  const terms = {
+    categories: ['allergy', 'medication', 'vital-signs'],
+    mayTreat: true,
+    expiresAtMs: world.now + DAY_MS,
+  };
+  const { grant } = await (
+    await world.as('pat')
+  )
+    .chart()
+    .share({ ...terms, delegate: await world.id('locum') });
+  world.grants.set('locum', grant);
+  await as('pat', 'contact.sendChatMessage', { person: '', patient: '', text: 'zqhello', submission: 'a' });
+  const { doctors, colleagues } = await as('pat', 'contact.getConversation', {
+    person: '',
+    patient: '',
+    count: 9,
+  });
+  soft([...doctors, ...colleagues].map(({ id }) => id)).toEqual([await idOf('alice'), await idOf('locum')]);
+  soft(await whoSees(patient, 'alice chief locum', 'doctor.listUnreadConversations')).toBe('alice');
+  soft(await isShared('locum', 'zqhello')).toBe(false);
+  const mayReply = async (name: string) =>
+    (await as(name, 'contact.getConversation', { person: patient, patient, count: 9 })).mayReply;
+  soft([await mayReply('alice'), await mayReply('chief')]).toEqual([true, false]);
+
+  world.wait(60);
+  await world.refer('alice', 'casualty', 'summary');
+  await as('chief', 'team.refer', { patient, team: casualty, kind: 'full' });
+  soft(await readers('bob')).toBe('bob');
+  world.wait(33);
+  soft(await readers('bob')).toBe('');
+});
