@@ -10,6 +10,8 @@ export interface NoteInput extends FormInput {
   /** If it is blank, the note's first words are its title. */
   title: string;
   text: string;
+  /** When it happened, with a zone. It defaults to now. */
+  time?: string;
   /** The hex ids of the results that it comments on. */
   commentsOn?: readonly string[];
 }
@@ -27,7 +29,7 @@ export async function addNote(context: WorkerContext, input: NoteInput): Promise
     title: input.title.trim() || firstWords(text),
     text,
     ...(input.commentsOn && { commentsOn: input.commentsOn.map((id) => parseHexId(id)) }),
-    date: new Date(nowOf(chart.client)).toISOString(),
+    date: new Date(input.time ?? nowOf(chart.client)).toISOString(),
     isSummaryScope: input.grant === undefined && (await hasSummaryScope(context, input.patient)),
   };
   return await saveOrQueue(chart, input, { note });

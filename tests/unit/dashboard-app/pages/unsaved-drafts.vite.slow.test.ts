@@ -20,6 +20,7 @@ import {
 } from './dom.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
 import { AcknowledgeButton } from '../../../../dashboard/app/pages/alerts/acknowledge-button.tsx';
+import { localNow } from '../../../../dashboard/app/pages/common/parse-input.ts';
 import { CHART_FORMS } from '../../../../dashboard/app/pages/entry/chart-forms.ts';
 import { Workspace } from '../../../../dashboard/app/pages/entry/workspace.tsx';
 import { MessageForm } from '../../../../dashboard/app/pages/messaging/message-form.tsx';
@@ -386,6 +387,32 @@ describe.each([
     expect(worker.inputs(call)).toHaveLength(1);
   });
 });
+
+it.each([
+  [1, true],
+  [20, true],
+  [20, false],
+])(
+  'asks for a note’s time only if its draft is hours old (%i hours, restored: %s)',
+  async (hours, isRestored) => {
+    worker.answer('doctor.addNote', SAVED);
+    const when = localNow(Date.now());
+    const form = await openForm('note');
+    await type({ 'note-text': NOTE });
+    if (isRestored) await form.unmount();
+    vi.advanceTimersByTime(hours * HOUR_MS);
+    if (isRestored) await openForm('note');
+    await submit();
+    if (hours > 1) {
+      expect([worker.inputs('doctor.addNote'), valueOf('note-when')]).toEqual([[], '']);
+      await type({ 'note-when': when });
+      await submit();
+    }
+    expect(worker.inputs('doctor.addNote').map(({ time }) => time?.slice(0, 16))).toEqual([
+      hours > 1 ? when : undefined,
+    ]);
+  },
+);
 
 it('gives a document no default date once its title is old', async () => {
   await leave('document', { title: 'Discharge letter' });

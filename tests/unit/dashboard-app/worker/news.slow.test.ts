@@ -1,8 +1,11 @@
 import { expect, it } from 'vitest';
+import { DAY_MS } from '#base';
+import { toHex } from '#crypto';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhraseInline, type Phrase } from '#client/clinical';
 import type { PhrClient } from '#client/sdk';
 import { readAudit, readAuditCount } from '#consensus/ledger';
 import { arrangeNews } from '../../../../dashboard/app/pages/common/news-order.ts';
+import { addNote } from '../../../../dashboard/app/worker/doctor/notes.ts';
 import { newsCalls, type NewsRow } from '../../../../dashboard/app/worker/news.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
@@ -47,6 +50,20 @@ it("puts a doctor's new dose and whole note first, without the old dose", async 
   expect(JSON.stringify(instructions[2].medicine)).not.toContain('One tablet');
   expect([others.length, folded.length]).toEqual([2, 1]);
   expect(arrangeNews(rows, false).others).toEqual(rows.slice(0, 6));
+});
+
+it('dates a note as its writer says, and still tells the patient of it', async () => {
+  const { network, maria, alice } = await openClinic();
+  const time = new Date(network.timeMs - 40 * DAY_MS).toISOString();
+  await addNote(fakeWorkerContext(alice, 'doctor'), {
+    patient: toHex(maria.keys.id),
+    title: '',
+    text: 'Rest.',
+    time,
+  });
+  const { entries } = await maria.chart().search({ type: 'DocumentReference' });
+  expect(entries.map(({ resource }) => resource.date)).toEqual([time]);
+  expect((await rowsOf(maria)).map(strongText)).toEqual(['Rest.']);
 });
 
 it('drops a medicine that the reader has changed since, and does not search the chart again', async () => {
