@@ -37,6 +37,7 @@ const recoveryCodes = new Map(CLINICS.map((name) => [name, [] as string[]]));
 const words: Record<string, string> = {
   TIME: new Date(Date.now() - 60_000).toISOString().replace(/\.\d+/, ''),
   DRIVE: 'drive',
+  SYSTEM: 'urn:old',
 };
 let maria: PhrClient, bob: PhrClient;
 let grant: Uint8Array;
@@ -238,7 +239,8 @@ it('a practice gets a team, its patients and a feed, and shares a chart', STEP, 
   expect((await bob.identities.find(identityAt(0))).matches).toMatchObject([{ person: patient }]);
 
   shell.write('code', feed.account.recoveryCode());
-  const port = portOf('north') + 2;
+  // The node also takes the port after its API's.
+  const port = portOf('north') + 3;
   await follow('Connect the laboratory', { feed: ['north'] }, async (name, line) => {
     if (!line.startsWith('phr fhir')) return await run(name, line);
     shell.start(`${commandAt(name, line).replace('2575', String(port))} --port ${port + 1}`);
