@@ -62,6 +62,7 @@ it('the list of patients has no observations once the only weight is withdrawn',
   await markAsError(await chart.create(weight(37, -1)));
   await navigateInApp(doctor, '/doctor/patients');
   await see(doctor, uiText('team.list.observations.none'));
+  await inspect(doctor, 'no observations');
 });
 
 it('a doctor’s Home says that an urgent value was withdrawn', async () => {
@@ -69,6 +70,7 @@ it('a doctor’s Home says that an urgent value was withdrawn', async () => {
   await markAsError(await chart.create(potassium));
   await navigateInApp(doctor, '/doctor');
   await see(doctor, uiText('urgent.withdrawn'));
+  await inspect(doctor, 'withdrawn value');
 });
 
 it('a doctor stops a letter’s medicine by its row, and the patient sees that on the row', async () => {
@@ -139,6 +141,8 @@ it('a saved limit is confirmed, and the patient’s open plot names it', async (
   await press(doctor, 'urgent.limits.save');
   await see(doctor, uiText('urgent.limits.saved'));
   await see(patient, /Own alert limits:.*115/);
+  await inspect(doctor, 'limit saved');
+  await inspect(patient, 'plot with a limit');
 });
 
 it('a recall lists a diabetic patient whose HbA1c is high', async () => {

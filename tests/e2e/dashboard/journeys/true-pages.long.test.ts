@@ -165,12 +165,16 @@ it('the notice of a failed referral goes when it is sent again', async () => {
     .route('**/api/v1/transactions', (route) => route.fulfill({ status: 507, json: refusal }));
   await click(alicePage, uiText('team.refer.action'));
   await see(alicePage, uiText('team.refer.letter.saved'));
+  await inspect(alicePage, 'referral-failed');
   await alicePage.context().unroute('**/api/v1/transactions');
   await navigateAndWait(alicePage, '/doctor');
+  await see(alicePage, uiText('unsaved.failed'));
+  await inspect(alicePage, 'referral-notice');
   await alicePage.getByRole('link', { name: uiText('unsaved.open') }).click();
   await expect.poll(() => alicePage.locator('#team').inputValue()).toBe(toHex(ward));
   await click(alicePage, uiText('team.refer.action'));
   await see(alicePage, uiText('team.refer.done'));
+  await inspect(alicePage, 'referral-sent');
   await navigateAndWait(alicePage, '/doctor');
   expect(await alicePage.getByText(uiText('unsaved.failed')).count()).toBe(0);
 });
@@ -183,6 +187,7 @@ it('an applicant gets no form of her role, and reads why she was declined', asyn
   const page = await signIn('otto', 'account/application');
   await navigateAndWait(page, '/patient/records?form=reading');
   await see(page, uiText('account.state.pending'));
+  await inspect(page, 'applicant');
   await office.people.refuse(applicant.keys.id, 'The passport has expired.');
   await signInWithForm(page, 'otto', JOURNEY_PASSPHRASE);
   await see(page, 'The passport has expired.');
