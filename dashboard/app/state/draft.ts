@@ -29,6 +29,8 @@ export interface DraftInit<V> {
   label: (values: V) => DraftLabel | null;
   /** A field of prose. What is added to it while it is being sent stays as a draft, without the part that was sent. */
   prose?: keyof V & string;
+  /** The field with the time of the values. It stays with whatever is typed while they are being sent. */
+  time?: keyof V;
   /** Values kept from the entry before. They are stored with the first edit, and are no draft by themselves. */
   carried?: object | undefined;
   /** Converts a draft that an earlier release stored under other field names. */
@@ -191,8 +193,11 @@ export class Draft<V extends object> {
 
   #editsSince(sent: V): Partial<V> {
     const values = this.#peek();
+    const changed = changedFields(values, sent);
+    const { time } = this.#init;
+    if (changed.length > 0 && time !== undefined) changed.push(time);
     return Object.fromEntries(
-      changedFields(values, sent).map((field) => {
+      changed.map((field) => {
         const [now, before] = [String(values[field]), String(sent[field])];
         const isContinued = field === this.#init.prose && now.startsWith(before);
         return [field, isContinued ? now.slice(before.length).trimStart() : values[field]];

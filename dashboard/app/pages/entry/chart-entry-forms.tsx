@@ -84,7 +84,7 @@ const dayErrors = ({ value, error = t('entry.result.day.missing') }: Parsed<stri
   fieldErrorIf(value?.length !== 'YYYY-MM-DD'.length, 'day', error);
 
 export function ResultForm(props: ChartFormProps) {
-  const form = useDraft(draftName(props, 'result'), EMPTY_RESULT, { carried: props.carried });
+  const form = useDraft(draftName(props, 'result'), EMPTY_RESULT, { carried: props.carried, time: 'when' });
   const { values, set, bind } = form;
   const { test, name, when } = values;
   const isOther = test === OTHER_TEST;
@@ -242,7 +242,10 @@ function ReportFields({
 const EMPTY_VACCINATION = { vaccine: '', date: null as string | null, lot: '' };
 
 export function VaccinationForm(props: ChartFormProps) {
-  const form = useDraft(draftName(props, 'vaccination'), EMPTY_VACCINATION, { carried: props.carried });
+  const form = useDraft(draftName(props, 'vaccination'), EMPTY_VACCINATION, {
+    carried: props.carried,
+    time: 'date',
+  });
   const { values, set, bind } = form;
   const check = (): FieldError[] => [
     ...fieldErrorIf(isBlank(values.vaccine), 'vaccine', t('entry.name.missing')),

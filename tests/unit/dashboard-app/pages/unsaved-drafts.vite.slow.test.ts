@@ -414,6 +414,19 @@ it.each([
   },
 );
 
+it('keeps the time of a set of readings for a value that is typed while they are saved', async () => {
+  const answer = worker.hold('patient.addObservations');
+  const when = localNow(Date.now() - 3 * HOUR_MS);
+  const form = await openForm('reading');
+  await type({ pulse: '72', when });
+  await submit();
+  await type({ temperature: '38.4' });
+  await form.unmount();
+  await answer(SAVED);
+  await openForm('reading');
+  expect(['pulse', 'temperature', 'when'].map(valueOf)).toEqual(['', '38.4', when]);
+});
+
 it('gives a document no default date once its title is old', async () => {
   await leave('document', { title: 'Discharge letter' });
   vi.advanceTimersByTime(20 * HOUR_MS);
