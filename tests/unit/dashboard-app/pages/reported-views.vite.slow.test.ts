@@ -37,7 +37,7 @@ it.each([
   [
     'team.getLatestObservations',
     { patients: [patient] },
-    { p: {}, q: 'unread' },
+    { p: {}, q: 'unread', r: 'none' },
     [{ patient, part: 'list' }],
   ],
   ['record.getTrend', { patient: '' }, {}, []],
