@@ -38,3 +38,13 @@ it('asks for a recall, and shows who is due, who is doubtful and who was not che
   await fill('Unit', '%');
   expect(field(/^Result above/).value).toBe('');
 });
+
+it('shows the first rows without a total, or a download, while the list of patients loads', async () => {
+  const person = { name: 'HOLM, Maria', born: '' };
+  const row = { id: 'a', person, phone: '', condition: { name: 'T2DM' }, reasons: ['no-result'] };
+  worker.answer('doctor.listRecall', { rows: [row], unchecked: [], done: 8, total: undefined });
+  await show(Page);
+  await submit();
+  expect(textOf()).toMatch(/checked so far: 8\. The list is not complete yet.*HOLM, Maria/s);
+  expect(textOf()).not.toContain('Download as CSV');
+});
