@@ -33,9 +33,11 @@ async function measure(run: string, doctor: PhrClient, changed: number): Promise
 async function measurePractice(charts: number): Promise<void> {
   const { network, patients } = await openRecallPractice(charts);
   using _ = useNetworkDate(network);
+  // A network that was just loaded builds its record logs for the first reader. Running nodes have them already.
+  const gp = network.client(network.person('gp'));
+  await gp.chart({ patient: patients[0] }).search({ type: 'Condition' });
   const doctor = network.client(network.person('partner'));
   await measure('first', doctor, charts);
-  const gp = network.client(network.person('gp'));
   for (const patient of patients.slice(-CHANGED)) await gp.createResource(condition('J45'), { patient });
   await measure('again', doctor, CHANGED);
 }
