@@ -141,8 +141,8 @@ const revisesByContainer = ({ orders }: PatientMessage): boolean =>
     .some(({ status }) => status === 'corrected' || status === 'cancelled' || status === 'entered-in-error');
 
 /** The identifier values by which the conversion can find a stored report. */
-const orderNumbers = ({ orders }: PatientMessage): string[] =>
-  orders.flatMap(({ key, nextKey, elements, parentNumbers }) => [
+const orderNumbers = ({ orders, updates }: PatientMessage): string[] =>
+  [...orders, ...updates].flatMap(({ key, nextKey, elements, parentNumbers }) => [
     key,
     nextKey,
     ...valuesOf([...objectsOf(elements['identifier']), ...parentNumbers]),

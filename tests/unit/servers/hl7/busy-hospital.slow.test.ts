@@ -147,6 +147,14 @@ it('finds the report that a correction names only by its container', async () =>
   expect(responseResources(await server.get('Observation?code=S2'))).toMatchObject([{ status: 'corrected' }]);
 });
 
+it('finds the result that an ADT message corrects', async () => {
+  await deliver(potassium(9, 'F', '4.1', { 3: 'INADT' }, pid('Cai')));
+  await stop();
+  await start();
+  await deliver(adt(10, 'A08', pid('Cai'), obr({ 3: 'INADT' }), obx({ 5: '4.6', 11: 'C' })));
+  expect(await resultsOf('INADT')).toEqual(['4.6 v2']);
+});
+
 it('keeps a patient’s order across an outage, a restart and a change of her number', async () => {
   const [order, renumbered] = [{ 3: 'ORDER' }, pid('Dov', { 3: '77^^^EAST' })];
   vi.spyOn(server.router, 'answer').mockRejectedValue(new ClientError('unreachable'));
