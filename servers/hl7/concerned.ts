@@ -2,25 +2,11 @@
  * Plans some messages on the part of a chart that they concern. A new order needs only the patient's details. The
  * part grows until it holds whatever the conversion has asked for.
  */
-import {
-  isHl7Original,
-  isListEntry,
-  objectsOf,
-  textOf,
-  withoutDescription,
-  type JsonObject,
-  type Resource,
-} from '#client/clinical';
-import { ChartDraft, type PatientMessage } from '#client/clinical/hl7';
+import { isHl7Original, isListEntry, withoutDescription, type Resource } from '#client/clinical';
+import { Concern, type ChartDraft, type PatientMessage } from '#client/clinical/hl7';
 import { editIn, isMaintainedHere, RecordSet, TERMS, type ChartNeed, type ChartView } from '#servers/fhir';
 import { readMergedRecords } from '#client/sdk';
 import { Hold } from './hold.ts';
-
-/**
- * Types that are searched only for a message's own orders. Their results, and whatever refers to those, are no
- * older than the first report with one of the orders' numbers.
- */
-const ORDER_TYPES: ReadonlySet<string> = new Set(['DiagnosticReport', 'Observation']);
 
 /** A patient's resources by `Type/id`. */
 export type StoredChart = ReadonlyMap<string, Resource>;
@@ -38,11 +24,10 @@ export async function planOnChart<T>(
   plan: (stored: StoredChart, draftOn: DraftOn) => T,
 ): Promise<{ readonly stored: StoredChart; readonly planned: T }> {
   const records = new RecordSet(repository, caller);
-  const numbers = new Set(messages.flatMap(orderNumbers));
-  const terms = [...numbers].map((one) => TERMS.identifier('DiagnosticReport', undefined, one));
+  const concern = new Concern(messages);
+  const terms = [...concern.numbers].map((one) => TERMS.identifier('DiagnosticReport', undefined, one));
   const [first, merged] = await Promise.all([
-    // The index does not know containers.
-    records.chart(patient, messages.some(revisesByContainer) ? undefined : { terms }),
+    records.chart(patient, concern.isWholeChart ? undefined : { terms }),
     readMergedRecords(
       repository.account.clientFor(patient),
       patient,
@@ -57,16 +42,14 @@ export async function planOnChart<T>(
       [...chart.byKey].map(([key, { resource }]) => [key, withoutDescription(resource)]),
     );
     const opened = chart;
-    const drafts: WatchedDraft[] = [];
     const draftOn: DraftOn = (resources) => {
-      const draft = new WatchedDraft(`Patient/${patient}`, resources, duplicates);
+      const draft = concern.draft(`Patient/${patient}`, resources, duplicates);
       draft.editOf = (key) => editOf(records, opened, key);
-      drafts.push(draft);
       return draft;
     };
     const planned = Promise.resolve().then(() => plan(stored, draftOn));
     await planned.catch(() => undefined);
-    chart = await records.chart(patient, needOf(opened, numbers, drafts));
+    chart = await records.chart(patient, needOf(opened, concern));
     if (chart === opened) return { stored, planned: await planned };
   }
 }
@@ -89,64 +72,17 @@ function editOf(records: RecordSet, { byKey }: ChartView, key: string): ReturnTy
   return editIn(records, view, isFromFeed);
 }
 
-/** A draft that notes what the conversion looks for. */
-class WatchedDraft extends ChartDraft {
-  readonly askedKeys = new Set<string>();
-  readonly askedTypes = new Set<string>();
-
-  override get(key: string): Resource | undefined {
-    this.askedKeys.add(key);
-    return super.get(key);
-  }
-
-  override before(key: string): Resource | undefined {
-    this.askedKeys.add(key);
-    return super.before(key);
-  }
-
-  override stored(type: string): Resource[] {
-    this.askedTypes.add(type);
-    return super.stored(type);
-  }
-}
-
 /** What the conversion may have missed in this part. Undefined if only the whole chart can tell. */
-function needOf(
-  { byKey }: ChartView,
-  numbers: ReadonlySet<string>,
-  drafts: readonly WatchedDraft[],
-): ChartNeed | undefined {
-  const reports = [...byKey.values()].filter(
-    ({ resource }) =>
-      resource.resourceType === 'DiagnosticReport' &&
-      valuesOf(objectsOf(resource['identifier'])).some((one) => numbers.has(one)),
-  );
+function needOf({ byKey }: ChartView, concern: Concern): ChartNeed | undefined {
+  const reports = [...byKey.values()].filter(({ resource }) => concern.continues(resource));
   // An import may have stored a report long after its results.
-  if (!reports.every(isMaintainedHere)) return undefined;
+  if (concern.isWholeChart || !reports.every(isMaintainedHere)) return undefined;
   const afterHeight = reports
     .flatMap(({ kept }) => kept.versions)
     .reduce((min, { hit }) => Math.min(min, ((hit?.refiled ?? hit)?.height ?? 0) - 1), Infinity);
-  const keys = new Set(drafts.flatMap(({ askedKeys, changes }) => [...askedKeys, ...changes.keys()]));
-  const types = new Set(drafts.flatMap(({ askedTypes }) => [...askedTypes]));
   return {
     afterHeight,
-    terms: [...keys].map(TERMS.key),
-    searches: [...types].flatMap((type) => (ORDER_TYPES.has(type) ? [] : { type, filters: [] })),
+    terms: [...concern.keys].map(TERMS.key),
+    searches: [...concern.types].map((type) => ({ type, filters: [] })),
   };
 }
-
-const revisesByContainer = ({ orders }: PatientMessage): boolean =>
-  orders
-    .flatMap((order) => (order.container === undefined ? [] : [order, ...order.results]))
-    .some(({ status }) => status === 'corrected' || status === 'cancelled' || status === 'entered-in-error');
-
-/** The identifier values by which the conversion can find a stored report. */
-const orderNumbers = ({ orders, updates }: PatientMessage): string[] =>
-  [...orders, ...updates].flatMap(({ key, nextKey, elements, parentNumbers }) => [
-    key,
-    nextKey,
-    ...valuesOf([...objectsOf(elements['identifier']), ...parentNumbers]),
-  ]);
-
-const valuesOf = (identifiers: readonly JsonObject[]): string[] =>
-  identifiers.flatMap(({ value }) => textOf(value) ?? []);

@@ -6,6 +6,7 @@ export { alsoSent } from './also-sent.ts';
 export { applyMessage, originalKey } from './apply-message.ts';
 export { continuesFile, readAttachments, storedFileText } from './attachments.ts';
 export { ChartDraft, CONFLICT_TEXTS, Hl7Conflict } from './chart-draft.ts';
+export { Concern } from './concern.ts';
 export { HL7_CONDITIONS, Hl7Error } from './hl7-error.ts';
 export { parseMessage, type Hl7Settings, type PatientMessage } from './message.ts';
 export { reconvert } from './reconvert.ts';

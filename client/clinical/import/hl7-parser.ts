@@ -12,6 +12,8 @@ import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resour
 import { applyMessage, originalKey } from '../hl7/apply-message.ts';
 import { formsWithStrictTimes, reportFormsOf, storedFormsOf } from './earlier-conversions/hl7-originals.ts';
 import { ChartDraft, Hl7Conflict } from '../hl7/chart-draft.ts';
+import { Concern } from '../hl7/concern.ts';
+import type { SubjectCharts } from '../hl7/earlier-records.ts';
 import { compact, derivedId, instant } from '../hl7/datatypes.ts';
 import { Hl7Error } from '../hl7/hl7-error.ts';
 import { erasureMarkerOf } from '../hl7/message-content.ts';
@@ -42,7 +44,17 @@ export async function* parseHl7File(
   const charset = utf16 !== undefined || file.length < read.length ? 'utf-8' : undefined;
   const localCodes = await answers.loadLocalCodes?.();
   const settings = { zone: resolveTimeZoneInput(answers.zone ?? ''), charset, localCodes };
-  const charts = new FileCharts((await answers.earlier?.charts()) ?? new Map(), settings);
+  const earlier = await answers.earlier?.charts((copy) => {
+    const concern = new Concern();
+    for (const _ of addMessages(file, new FileCharts(copy, settings, concern), settings));
+    return concern;
+  });
+  const charts = new FileCharts(earlier ?? new Map(), settings);
+  yield* addMessages(file, charts, settings);
+  yield* charts.items();
+}
+
+function* addMessages(file: Uint8Array, charts: FileCharts, settings: Hl7Settings): Generator<Rejection> {
   for (const item of splitMessages(file)) {
     if ('kind' in item) {
       yield item;
@@ -60,7 +72,6 @@ export async function* parseHl7File(
         : refusal(line, error.message);
     }
   }
-  yield* charts.items();
 }
 
 const refusal = (line: number, qualifier: string): Rejection => ({
@@ -107,8 +118,9 @@ function* splitMessages(file: Uint8Array): Generator<{ line: number; bytes: Uint
 
 /** The newest version of everything in the file, for each person in it. */
 class FileCharts {
-  readonly #charts: Map<string, Map<string, Resource>>;
+  readonly #charts: SubjectCharts;
   readonly #settings: Hl7Settings;
+  readonly #concern: Concern | undefined;
   /** The resources that this file has changed, by `Type/id`. */
   readonly #sources = new Map<string, { line: number; recorded: string; subject: string; before: unknown }>();
   /** The number of each subject's resources from earlier files. */
@@ -119,8 +131,12 @@ class FileCharts {
   /** The forms of the original that last changed each entry. */
   readonly #originals = new Map<string, readonly StoredForm[]>();
 
-  /** @param charts the resources from earlier files, by subject; this file's changes are made in place */
-  constructor(charts: Map<string, Map<string, Resource>>, settings: Hl7Settings) {
+  /**
+   * @param charts the resources from earlier files; this file's changes are made in place
+   * @param concern given in a rehearsal, which only finds out what the file concerns
+   */
+  constructor(charts: SubjectCharts, settings: Hl7Settings, concern?: Concern) {
+    this.#concern = concern;
     this.#charts = charts;
     this.#settings = settings;
     this.#earlierCounts = new Map(Array.from(charts, ([subject, { size }]) => [subject, size]));
@@ -141,13 +157,16 @@ class FileCharts {
         code: 'too-large',
         about: { limit: { kind: 'entries', max: PATIENT_RESOURCES_MAX } },
       };
-    const draft = new ChartDraft(subject, chart);
+    this.#concern?.add(message);
+    const draft = this.#draft(subject, chart);
     draft.isImport = true;
     if (!chart.has(subject)) draft.put({ ...patient, id });
     try {
       applyMessage(draft, message);
     } catch (error) {
       if (!(error instanceof Hl7Conflict)) throw error;
+      // What the part lacks may resolve the conflict.
+      if (this.#concern) this.#concern.isWholeChart = true;
       return yield refusal(line, error.message);
     }
     this.#digests.add(digest);
@@ -169,7 +188,7 @@ class FileCharts {
         this.#sources.set(key, { line, recorded, subject, before });
     }
     const forms =
-      isNew && original
+      isNew && original && !this.#concern
         ? storedFormsOf(original, message.orders).concat(
             formsWithStrictTimes(message, this.#settings, { subject, chart }),
             erasureMarkerOf(original) ?? [],
@@ -184,6 +203,10 @@ class FileCharts {
       yield { kind: 'reject', line, code: 'hl7-problem', about: { qualifier } };
   }
 
+  #draft(subject: string, chart: ReadonlyMap<string, Resource>): ChartDraft {
+    return this.#concern?.draft(subject, chart) ?? new ChartDraft(subject, chart);
+  }
+
   /** Patient numbers in a file are not known to be unique, so one number with conflicting details is two people. */
   #patientIdOf(message: PatientMessage): string {
     const { patient } = message;
@@ -195,7 +218,7 @@ class FileCharts {
       patient['birthDate'],
       given,
     );
-    const chart = new ChartDraft(`Patient/${id}`, this.#charts.get(`Patient/${id}`) ?? new Map());
+    const chart = this.#draft(`Patient/${id}`, this.#charts.get(`Patient/${id}`) ?? new Map());
     // A message that was imported before keeps its ids.
     if (chart.get(originalKey(chart, message)) !== undefined) return id;
     return fileDetailsAgree(patient, chart.get(chart.subject) ?? {})

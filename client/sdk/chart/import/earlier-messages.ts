@@ -1,5 +1,5 @@
 /**
- * Loads the resources stored from earlier HL7 files, so that a later file can add to their reports or cancel
+ * Finds the resources stored from earlier HL7 files, so that a later file can add to their reports or cancel
  * them.
  */
 import { toHex } from '#crypto';
@@ -9,7 +9,7 @@ import {
   textOf,
   withOrigin,
   type Checkpoint,
-  type Resource,
+  type EarlierMessages,
 } from '#client/clinical';
 import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -42,9 +42,9 @@ export async function loadEarlierMessages(
   records: ChartRecords,
   resumed: ReadonlySet<string> | undefined,
   options: CallOptions,
-): Promise<Resource[]> {
+): Promise<EarlierMessages | undefined> {
   const originals = await findOriginals(records, options);
-  if (originals.length === 0) return [];
+  if (originals.length === 0) return undefined;
   const months = new Set(originals.map(({ compartment }) => compartment.period));
   const categories = [
     ...new Set([...MESSAGE_CATEGORIES, ...originals.map(({ compartment }) => compartment.category)]),
@@ -58,11 +58,41 @@ export async function loadEarlierMessages(
   const isEarlier = (record: OpenedRecord): boolean =>
     textOf(parseRecordResource(record)?.['id'])?.startsWith(HL7_ID_PREFIX) === true &&
     !own.has(toHex(record.hit.recordId));
-  const earlier = (await records.openReadable(hits, options)).filter(isEarlier);
-  const corrections = findCorrections(earlier);
-  return currentRecords(earlier)
-    .filter((record) => !corrections.has(record))
-    .map(({ resource, origin }) =>
-      withOrigin(parseResource(resource), origin?.restricted && { restricted: 'true' }),
-    );
+  const openEarlier = async (isWanted: (hit: Hit) => boolean): Promise<OpenedRecord[]> =>
+    (await records.openReadable(hits.filter(isWanted), options)).filter(isEarlier);
+  const ofTypes = async (...types: string[]): Promise<(hit: Hit) => boolean> => {
+    const anyOf = types.map((type) => `type:${type}`);
+    return among((await records.find({ categories, anyOf, isByPeople: true }, options)).hits);
+  };
+  const isResult = await ofTypes('observation');
+  // A converted original has no tag for its type, and any other entry may mention HL7.
+  const hasType = await ofTypes('allergyintolerance', 'diagnosticreport', 'documentreference', 'encounter');
+  const isOriginal = among(originals.filter((hit) => !hasType(hit)));
+  const isInExtent = {
+    reports: (hit: Hit) => !isResult(hit) && !isOriginal(hit),
+    originals: (hit: Hit) => !isResult(hit),
+    results: () => true,
+  };
+  return {
+    async open(extent) {
+      const earlier = await openEarlier(isInExtent[extent]);
+      const corrections = findCorrections(earlier);
+      return currentRecords(earlier)
+        .filter((record) => !corrections.has(record))
+        .map(({ resource, origin }) =>
+          withOrigin(parseResource(resource), origin?.restricted && { restricted: 'true' }),
+        );
+    },
+    async openMonths(periods) {
+      const filed = await openEarlier(
+        (hit) => periods.has(hit.compartment.period) && !isInExtent.reports(hit),
+      );
+      return filed.flatMap((record) => parseRecordResource(record) ?? []);
+    },
+  };
+}
+
+function among(hits: readonly Hit[]): (hit: Hit) => boolean {
+  const ids = new Set(hits.map(({ recordId }) => toHex(recordId)));
+  return ({ recordId }) => ids.has(toHex(recordId));
 }

@@ -4,9 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { fromHex, toHex, utf8 } from '#crypto';
+import { EarlierRecords } from '#client/clinical';
 import { ChartCache } from '../../../../servers/fhir/account/chart-cache.ts';
 import { fc, SEED } from '../../../seeded.ts';
 import { byTier } from '../../../tier.ts';
+import { adt, hour, message, msh, obr, obx, pid, potassium } from '../hl7/messages.ts';
 import { openHospital, type Hospital } from './hospital.ts';
 import { fhirUploadRecord, responseResources, type FhirTestResponse } from './router-fixture.ts';
 import { postEntry, putEntry, to, type SentResource } from './ward.ts';
@@ -39,6 +41,8 @@ async function on<T>(extent: 'whole' | 'part', run: () => Promise<T>): Promise<[
   return [await run().finally(() => spy.mockRestore()), isWhole];
 }
 
+type Opened = Promise<{ resource: Uint8Array }[]>;
+const decoder = new TextDecoder();
 const uuid = (n: number): string => `00000000-0000-4000-8000-${String(n).padStart(12, '0')}`;
 const CODES = ['2951-2', '2823-3', '718-7'];
 const lab = (subject: string, n: number, more = {}): SentResource => ({
@@ -160,6 +164,85 @@ it.each((await fc.sample(steps, { numRuns: byTier(2, 24), seed: SEED })).map((pl
     expect(hospital.failures).toEqual([]);
   },
 );
+
+const chartsOf = Object.getOwnPropertyDescriptor(EarlierRecords.prototype, 'charts')
+  ?.value as EarlierRecords['charts'];
+
+/** Makes HL7 imports open all earlier results. */
+const openAllResults = () =>
+  vi.spyOn(EarlierRecords.prototype, 'charts').mockImplementation(function (this: EarlierRecords, rehearse) {
+    return chartsOf.call(this, (copy) => Object.assign(rehearse(copy), { isWholeChart: true }));
+  });
+
+const sender = pid('Ann', { 7: '19700202' });
+/** One of three orders, each from its own month. */
+const orderOf = (n: number) => ({ 3: `A${n % 3}`, 7: hour(-900 * (n % 3)) });
+const HL7_MESSAGES = {
+  result: (at: number, n: number) => potassium(at, n < 4 ? 'P' : 'F', `4.${n}`, orderOf(n), sender),
+  late: (_: number, n: number) => potassium(9, 'P', '3.9', orderOf(n), sender),
+  correction: (at: number, n: number) => potassium(at, 'C', '5', { ...orderOf(n), 7: hour(-20 * n) }, sender),
+  withdrawal: (at: number, n: number) => potassium(at, 'W', '5', orderOf(n), sender),
+  statusOnly: (at: number, n: number) => potassium(at, 'U', '', orderOf(n), sender),
+  other: (at: number) => potassium(at, 'F', '4', { 3: `B${at}` }, sender),
+  restricted: (at: number, n: number) =>
+    message(msh({ 7: hour(at), 8: 'R', 10: `S${at}` }), sender, obr(orderOf(n)), obx()),
+  visit: (at: number, n: number) => adt(at, n % 2 ? 'A01' : 'A03', sender, `AL1|1||Drug ${n % 2}`),
+  visitResult: (at: number, n: number) => adt(at, 'A08', sender, obr(orderOf(n)), obx({ 5: '3.6', 11: 'C' })),
+};
+const hl7Steps = fc.array(
+  fc.tuple(fc.constantFrom(...Object.values(HL7_MESSAGES)), fc.nat(11), fc.constantFrom(0, 0, 0, 1, 2)),
+  { minLength: 8, maxLength: 10 },
+);
+
+it.each((await fc.sample(hl7Steps, { numRuns: byTier(2, 24), seed: SEED })).map((plan, i) => ({ plan, i })))(
+  'imports the HL7 files of generated chart $i into a part as into the whole',
+  async ({ plan, i }) => {
+    const importAll = async (name: string): Promise<unknown[]> => {
+      const { id: patient } = await hospital.admit('Ann', `${name}${i}`);
+      const chart = hospital.consultant.chart({ patient });
+      const texts = [0, 1].map((n) => HL7_MESSAGES.result(10, n));
+      const outcomes: unknown[] = [];
+      const importFiles = async (...some: string[]): Promise<void> => {
+        const files = some.map((text, n) => ({ path: `${n}.hl7`, file: new File([text], `${n}.hl7`) }));
+        const { stored, alreadyPresent, skipped } = await chart.import({ files }, { zone: 'UTC' });
+        const { entries } = await chart.search({ categories: ['laboratory', 'encounter', 'allergy'] });
+        const own = entries.filter(({ resource }) => resource.resourceType !== 'Patient');
+        outcomes.push([stored, alreadyPresent, skipped, new Set(own.map(({ resource }) => resource))]);
+      };
+      await importFiles(...texts);
+      for (const [step, [make, n, variant]] of plan.entries()) {
+        texts.push(make(11 + step, n));
+        // A new order comes first in a folder, so that the part grows after it. Or an earlier file is repeated.
+        const before = [[], [HL7_MESSAGES.other(40 + step)], [texts[n % texts.length] ?? '']][variant] ?? [];
+        await importFiles(...before, ...texts.slice(-1));
+      }
+      return outcomes;
+    };
+    const inParts = await importAll('Part');
+    openAllResults();
+    expect(inParts).toEqual(await importAll('Whole'));
+  },
+);
+
+it('opens no earlier result of another month for the import of a new order', async () => {
+  const { id: patient } = await hospital.admit('Ann');
+  const earlier = Array.from({ length: 12 }, (_, n) =>
+    potassium(9, 'F', '4', { 3: `A${n}`, 7: hour(-900 * (n + 1)) }, sender),
+  );
+  const openedBy = async (text: string): Promise<string[]> => {
+    const client = hospital.network.clientOver(hospital.consultant.keys, hospital.network.fetchOf(1), 1);
+    const chart = client.chart({ patient });
+    const open = vi.spyOn(chart.records, 'openReadable');
+    await chart.import(utf8(text), { zone: 'UTC' });
+    const records = (await Promise.all(open.mock.results.map(({ value }) => value as Opened))).flat();
+    return records.flatMap(
+      ({ resource }) => /"resourceType":"(Obs|Doc)/.exec(decoder.decode(resource))?.[1] ?? [],
+    );
+  };
+  await openedBy(message(...earlier));
+  expect(await openedBy(potassium(10, 'F', '4', { 3: 'NEW' }, sender))).toEqual([]);
+  expect(await openedBy(potassium(11, 'C', '5', { 3: 'NEW' }, sender))).toHaveLength(2 * 13);
+});
 
 it('opens only what a search finds, and what a write refers to', async () => {
   const { id: patient, reference } = await hospital.admit('Long');

@@ -43,9 +43,9 @@ export async function openHospital() {
     return { client, repository, router, ...createFhirClient(router) };
   };
 
-  /** Enrols a patient at the practice and admits her to the ward. Her number is her given name. */
-  const admit = async (given: string) => {
-    const profile = { family: 'Lind', given, birthDate: '1970-02-02', number: given };
+  /** Enrols a patient at the practice and admits her to the ward. By default, her number is her given name. */
+  const admit = async (given: string, number = given) => {
+    const profile = { family: 'Lind', given, birthDate: '1970-02-02', number };
     const { patient: id, card } = await gp.cards.enrol({ profile, team: practice, emergency: false });
     await dayNurse.carePeriods.admit({ card, team: ward });
     return { id, card, reference: `Patient/${toHex(id)}` };
