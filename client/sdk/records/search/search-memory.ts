@@ -114,6 +114,13 @@ export class SearchMemory {
   #keep(name: string, entry: Entry): void {
     if (entry.memory.size > this.#sizeMax) entry.memory.shrink();
     entry.size = entry.memory.size;
+    // Guesses are most of a long chart's memory, and are not needed to search its known records again.
+    for (const other of this.#entries.values()) {
+      if (this.#size + entry.size <= this.#sizeMax) break;
+      const freed = other.memory.written.forgetGuesses();
+      other.size -= freed;
+      this.#size -= freed;
+    }
     for (const oldest of this.#entries.keys()) {
       if (this.#size + entry.size <= this.#sizeMax) break;
       this.#delete(oldest);

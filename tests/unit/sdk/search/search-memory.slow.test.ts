@@ -241,12 +241,15 @@ describe('a client that reads many charts', () => {
   it('keeps its search keys and answers within one bound', async () => {
     const { connection, patients } = await openCharts();
     const logs = new PatientLogCache(connection);
+    let probes = 0;
     const sizesWith = async (memory: SearchMemory): Promise<number[]> => {
       const sizes: number[] = [];
       for (const { keys, vault } of patients) {
         await logs.read(keys.id, {}, (log) =>
           memory.use({ held: vault.keyrings[0].seeds }, log, ({ written }) => {
+            const before = hmacs.count;
             for (const lane of log.lanes.values()) expect(written.of(lane).unlisted.size).toBe(0);
+            probes += hmacs.count - before;
           }),
         );
         sizes.push(memory.size);
@@ -255,7 +258,15 @@ describe('a client that reads many charts', () => {
     };
     const [one, two, three] = await sizesWith(new SearchMemory());
     expect(three).toBeGreaterThan(two);
-    expect(await sizesWith(new SearchMemory(two))).toEqual([one, two, two]);
+    for (const sizeMax of [two, one])
+      expect(Math.max(...(await sizesWith(new SearchMemory(sizeMax))))).toBeLessThanOrEqual(sizeMax);
+    // Other charts lose their guesses first, so that a round of a ward finds no compartment twice.
+    const crowded = new SearchMemory(three - 1);
+    await sizesWith(crowded);
+    expect(probes).toBeGreaterThan(0);
+    probes = 0;
+    await sizesWith(crowded);
+    expect(probes).toBe(0);
     // A chart that is too large alone keeps only its filled compartments.
     expect(Math.max(...(await sizesWith(new SearchMemory(one - 1))))).toBeLessThan(one);
   });
