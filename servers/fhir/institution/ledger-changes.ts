@@ -97,12 +97,17 @@ export async function readChanges(
   };
 }
 
+/** The state keys of each account's teams, so that one request proves them again. */
+const membershipKeys = new WeakMap<PhrClient, Set<string>>();
+
 async function readTeams(
   client: PhrClient,
   last: IndexCursor | undefined,
   options: CallOptions,
 ): Promise<IndexCursor['teams']> {
-  const teams = (await readMemberships(client, options)).map(async (team) => {
+  const hints = membershipKeys.get(client) ?? new Set<string>();
+  membershipKeys.set(client, hints);
+  const teams = (await readMemberships(client, { ...options, hints })).map(async (team) => {
     const profile = team.profile.toString();
     const known = last?.teams.find((one) => one.profile === profile)?.name;
     return { id: toHex(team.id), name: known || (await client.teams.nameOf(team, options)), profile };

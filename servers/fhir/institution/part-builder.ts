@@ -38,22 +38,22 @@ interface Link {
   readonly from: StoredResourceVersion;
 }
 
-const chains = new WeakMap<ChartReading, Hit[][]>();
+const chains = new WeakMap<ChartReading['hits'], Hit[][]>();
 
 /** The hits of a record, grouped into the versions of each resource. */
-export function chainsOf(reading: ChartReading): Hit[][] {
-  const known = chains.get(reading) ?? correctionChains(reading.hits);
-  chains.set(reading, known);
+export function chainsOf({ hits }: ChartReading): Hit[][] {
+  const known = chains.get(hits) ?? correctionChains(hits);
+  chains.set(hits, known);
   return known;
 }
 
-const places = new WeakMap<ChartReading, Map<number, number[]>>();
+const places = new WeakMap<ChartReading['hits'], Map<number, number[]>>();
 
 /** For the short id of each hit, the positions in `chainsOf` that have it. There are several only if ids collide. */
 export function placesOf(reading: ChartReading): ReadonlyMap<number, readonly number[]> {
-  let known = places.get(reading);
+  let known = places.get(reading.hits);
   if (known !== undefined) return known;
-  places.set(reading, (known = new Map()));
+  places.set(reading.hits, (known = new Map()));
   for (const [place, chain] of chainsOf(reading).entries())
     for (const id of chain.map(shortIdOfHit)) known.set(id, [...(known.get(id) ?? []), place]);
   return known;

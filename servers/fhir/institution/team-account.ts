@@ -181,9 +181,10 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
     const [index, { need }] = [this.#index, caller];
     const catalogue = need && index.catalogue(patient);
     if (need && !catalogue && index.isWhole(patient)) this.#indexer.enqueue([patient]);
+    const reading = await cache.read(options);
     const chart = catalogue
-      ? await openPart({ patient, index, catalogue, reading: await cache.read(options) }, need, options)
-      : await cache.view('all', options);
+      ? await openPart({ patient, index, catalogue, reading }, need, options)
+      : await reading.whole(options);
     // The account may hold the whole record through a team that the caller is not in.
     return this.scopeOf(patient, caller) === 'summary' ? summaryOf(chart, cache) : chart;
   }

@@ -26,7 +26,7 @@ import type { NetworkClient } from '../network-client.ts';
 import { uniqueIds } from '../collections.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { decodeAnyCertified } from './certified-blocks.ts';
-import { followState } from './follow-state.ts';
+import { followState, type FollowOptions } from './follow-state.ts';
 
 /** The newest lines of an audit log that `readChangesSince` reads. If all are recent, it assumes the worst. */
 const AUDIT_LINES_MAX = 16;
@@ -42,7 +42,7 @@ export async function readAccountHead(
 }
 
 /** The teams in which the client's account is a member. Unlike `teams.mine`, it proves no other member. */
-export async function readMemberships(client: NetworkClient, options: CallOptions): Promise<Team[]> {
+export async function readMemberships(client: NetworkClient, options: FollowOptions): Promise<Team[]> {
   const { id } = client.keys;
   return await followState(
     client,
