@@ -1,6 +1,6 @@
 /** What `phr fhir`, its HL7 feed and `phr import` cost: `npm run bench:servers -- --help`. */
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -140,6 +140,11 @@ async function wardRound(ward: Ward, server: WardServer, [short, long]: WardPati
   );
 }
 
+/** A server's first start checks every chart once, in the background. Cut short, that work would fall into the next start's requests. */
+async function untilMigrated({ home }: Ward): Promise<void> {
+  while (!readdirSync(join(home, 'index')).some((name) => name.endsWith('.migrated'))) await sleep(250);
+}
+
 /** The processor seconds of this process's children that have ended. */
 const childSeconds = (): number =>
   readFileSync('/proc/self/stat', 'utf8')
@@ -175,19 +180,19 @@ async function measurePackage(cleanup: AsyncDisposableStack, root: string): Prom
   const profiles = options.profile && isOwn ? resolve(options.profile) : undefined;
   if (profiles) mkdirSync(profiles, { recursive: true });
   const ward = await openWard(cleanup, { root, folder, nodes: options.nodes });
-  const withServer = async (run?: (server: WardServer) => Promise<void>): Promise<void> => {
+  const withServer = async (run: (server: WardServer) => Promise<void>): Promise<void> => {
     await using running = cleanup.use(new AsyncDisposableStack());
     const server = await startServer(running, ward, {
       program: isOwn ? options.server : undefined,
       profiles,
     });
-    await run?.(server);
+    await run(server);
   };
   if (jobs.includes('feed')) await withServer((server) => feed(ward, server));
   if (jobs.includes('ward')) {
     const short = await ward.patients('short', Math.min(options.charts, SHORT_CHARTS_MAX), 1);
     const long = await ward.patients('long', options.charts, 10);
-    await withServer();
+    await withServer(() => (isOwn ? untilMigrated(ward) : Promise.resolve()));
     await withServer((server) => wardRound(ward, server, [short, long]));
   }
   if (jobs.includes('import')) await importCharts(ward);
