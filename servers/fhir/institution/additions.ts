@@ -1,6 +1,6 @@
 /** Brings a catalogue up to date without opening the rest of its record, if the newest resources allow that. */
 import type { Resource } from '#client/clinical';
-import type { ViewOptions } from '../account/chart-cache.ts';
+import type { ChartReading, ViewOptions } from '../account/chart-cache.ts';
 import { isRecordOwner, newestResource, type ResourceView } from '../account/resource-view.ts';
 import { canonicalJson } from '../format/exact-json.ts';
 import { hasSource, isWrittenHere } from '../write/meta-tags.ts';
@@ -24,14 +24,25 @@ export interface Additions {
   readonly catalogue: Catalogue;
 }
 
+/** By catalogue and listing. A write's response and its indexing need the same additions. */
+const lastRead = new WeakMap<Catalogue, WeakMap<ChartReading['hits'], Additions>>();
+
 /** Undefined if the id or the links of any resource could differ in the whole record, as they can after an import. */
 export async function readAdditions(
   chart: CataloguedChart,
   options: ViewOptions,
 ): Promise<Additions | undefined> {
+  const { catalogue, reading } = chart;
+  if (reading.height < catalogue.height || !reading.viewOf([]).isComplete) return undefined;
+  const found = lastRead.get(catalogue)?.get(reading.hits) ?? (await findAdditions(chart, options));
+  if (found === undefined) return undefined;
+  lastRead.set(catalogue, new WeakMap([[reading.hits, found]]));
+  return { ...found, catalogue: { ...found.catalogue, height: reading.height } };
+}
+
+async function findAdditions(chart: CataloguedChart, options: ViewOptions): Promise<Additions | undefined> {
   const { patient, index, catalogue, reading } = chart;
   const { height } = catalogue;
-  if (reading.height < height || !reading.viewOf([]).isComplete) return undefined;
   // A device's provisional records leave the log when they are replaced.
   const listed = placesOf(reading);
   const remaining = catalogue.entries.filter(({ id }) => listed.has(id));
