@@ -8,7 +8,7 @@ export const isObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 export const objectsOf = (value: unknown): JsonObject[] =>
-  (Array.isArray(value) ? value : [value]).filter(isObject);
+  Array.isArray(value) ? value.filter(isObject) : isObject(value) ? [value] : [];
 
 export const textOf = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
@@ -31,8 +31,8 @@ export const lookupOwn = <T>(table: Readonly<Record<string, T>>, key: string): T
 export function at(value: unknown, ...path: string[]): unknown {
   let here = value;
   for (const name of path) {
-    const [first] = objectsOf(here);
-    here = first?.[name];
+    const first: unknown = Array.isArray(here) ? here.find(isObject) : here;
+    here = isObject(first) ? first[name] : undefined;
   }
   return here;
 }

@@ -47,9 +47,11 @@ function pruned(value: unknown): unknown {
   }
   if (typeof value === 'string') return value.trim() === '' ? undefined : value;
   if (!isObject(value) || 'rawJSON' in value) return value ?? undefined;
-  const members = Object.entries(value)
-    .map(([name, member]) => [name, pruned(member)])
-    .filter(([, member]) => member !== undefined);
+  const members: [string, unknown][] = [];
+  for (const name of Object.keys(value)) {
+    const member = pruned(value[name]);
+    if (member !== undefined) members.push([name, member]);
+  }
   return members.length === 0 ? undefined : Object.fromEntries(members);
 }
 

@@ -110,7 +110,8 @@ export function parseMessage(bytes: Uint8Array, settings: Hl7Settings): PatientM
   const { authorities, localCodes, hasStrictTimes } = settings;
   const habits = habitsOf(localCodes, application, facility);
   // The offset in MSH-7 is the default for the whole message, unless the sender is known to use another zone.
-  const zone = resolveTimeZoneInput(habits?.zone ?? '') ?? offsetOf(msh.at(7)) ?? settings.zone;
+  const known = habits?.zone === undefined ? undefined : resolveTimeZoneInput(habits.zone);
+  const zone = known ?? offsetOf(msh.at(7)) ?? settings.zone;
   const sender = { application, facility, zone, authorities, localCodes, habits, hasStrictTimes, problems };
   const obr = body.find(({ name }) => name === 'OBR');
   const sent =
