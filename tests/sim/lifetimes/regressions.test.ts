@@ -73,6 +73,10 @@ const SCRIPTS = {
     'found practice; register; assign pat alice; cover alice bob; end-cover alice bob; refer pat practice full',
   'an archive has its team’s entries after a lost answer and an erasure':
     'register; found ward; archive ward; refer pat ward full; write pat lab; write nurse allergy ! lose-answer 1; erase-person',
+  'whoever enrolled a patient for one stay reads nothing after a discharge within the hour':
+    'found ward; enrol-stay nurse; cover chief locum ! race 0 nurse; discharge chief ward; check nurse warm',
+  'whoever enrolled a patient reads nothing after leaving the team within the hour':
+    'rules 7; found ward; enrol-stay nurse; write chief lab; dismiss chief ward nurse; check nurse warm',
   'a team writes while its patient is suspended':
     'register; found practice; refer pat practice full; suspend pat; write partner lab',
 };

@@ -79,6 +79,8 @@ export interface KeyringStatus {
   readonly isInTeam?: boolean;
   /** This client writes under the newest generation, but only a full custodian can renew it. */
   readonly cannotRenew?: boolean;
+  /** Set within the hour after this person enrolled the patient. A `writer` has no other ground, and may not read. */
+  readonly enroller?: 'reader' | 'writer' | undefined;
   /** This client lacks a committed generation. */
   readonly hasGap?: boolean;
   /** The error for a box or supplement that no node could supply. A later load may find more keys. */

@@ -16,6 +16,8 @@ export interface TeamAccess {
   readonly scope: Scope | undefined;
   /** True if the person is a full custodian only through a team. */
   readonly isCarer: boolean;
+  /** True within the hour after the person enrolled the patient, whatever other access she has. */
+  readonly isEnroller: boolean;
   /** True if the person enrolled the patient, and may write only under the first generation. */
   readonly isDesk: boolean;
   /** True if the person is a receptionist of a caring team, and has no other access to the keys. */
@@ -37,11 +39,13 @@ export function readTeamAccess(
   const all = unlockRights(get, patient, id, moment.timeMs);
   // A card also opens for a claimant and for a receptionist, who have no scope of their own.
   const scope = own ?? (all.find((right) => right.scope === 'full') ?? all[0])?.scope;
+  const isEnroller = grounds.includes('enrolment');
   return {
     rights: all.filter((right) => right.scope === scope),
     scope,
     isCarer: own === 'full' && !hasKeys,
-    isDesk: own === null && grounds.includes('enrolment'),
+    isEnroller,
+    isDesk: own === null && isEnroller,
     isReceptionist: own === null && grounds.includes('reception'),
   };
 }

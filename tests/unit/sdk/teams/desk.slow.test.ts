@@ -187,3 +187,29 @@ it('copies a duplicate record exactly once, despite an interruption, new keys, a
   expect(await gp.cards.copyDuplicate(patient)).toEqual({ copied: 0, present: 33, complete: false });
   expect(await warns()).toBe(true);
 });
+
+it('a desk outside the team can write for an hour, but opens nothing with the keys that it made', async () => {
+  const { desk, gp, read } = region;
+  const { patient } = await desk.cards.enrol(enrolment());
+  await expect(desk.searchResources({ patient })).rejects.toMatchObject({ code: 'no-access' });
+  await desk.chart({ patient }).create({ resourceType: 'AllergyIntolerance', code: { text: 'Latex' } });
+  expect(await read(gp, { patient })).toEqual(['Berg', 'Latex']);
+});
+
+it('whoever enrolled a patient opens nothing after a discharge within the hour, even what she had found', async () => {
+  const { consultant, dayNurse, ward, write } = region;
+  const nurse = newTab(dayNurse);
+  const { patient } = await nurse.cards.enrol({ ...enrolment(), team: ward, stay: true });
+  await write(consultant, 'Latex', 'AllergyIntolerance', patient);
+  const { hits } = await nurse.searchResources({ patient });
+  const recipient = { user: 'Day', userId: 'day', client: 'ward', purpose: 'TREAT' };
+  const readings = [
+    () => nurse.records.openAll(hits),
+    () => nurse.records.disclosed({ patient, records: [hits[0].recordId], recipient, isExport: true }),
+    () => nurse.chart({ patient }).search({ type: 'AllergyIntolerance' }),
+    () => nurse.chart({ patient }).keyInformation(),
+  ];
+  for (const reading of readings) await reading();
+  await consultant.carePeriods.end(patient, ward);
+  for (const reading of readings) await expect(reading()).rejects.toMatchObject({ code: 'no-access' });
+});
