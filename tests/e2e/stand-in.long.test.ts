@@ -143,7 +143,7 @@ async function searchOf(client: PhrClient, identity: typeof ILSE) {
 beforeEach((context) => needsLinux(context, 'several loopback addresses'));
 
 beforeAll(async () => {
-  await network.prepare(23_100);
+  await network.prepare(23_100, 7);
   const client = { clientId: 'pages', clientSecret: 'test secret' };
   provider = await LocalOpenIdProvider.start({
     users: ['lena', 'lars', 'lisa'].map((username) => ({ username, password: 'password', name: username })),
@@ -518,7 +518,7 @@ describe('while a healthy node is cut off from its stand-in', { timeout: STEP },
     guest = await typed('lena', 'east', proxied(HOSPITAL));
     expect(await outcomeOf(typed('lena', 'east', proxied(STRANGER)))).toBe(REFUSED);
     expect(await outcomeOf(typed('otto', 'east', proxied(HOSPITAL)))).toBe(UNKNOWN);
-    expect((await searchOf(guest, ERNA)).unchecked).toEqual(['north', 'south']);
+    expect((await searchOf(guest, ERNA)).unchecked).toEqual(['north', 'south', 'west']);
     await expect.poll(async () => (await network.status('north')).standIn?.fault, WAIT).toBe('silent');
   });
 

@@ -7,7 +7,7 @@ import { decodeGenesis, type PersonRole } from '#consensus/ledger';
 import { toHex, type Backend } from '#crypto';
 import { planDevnet, type DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
-import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
+import { devnetGenesis, genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { signalNode, startDevnetNode, stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import { seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
@@ -34,9 +34,11 @@ export class OutageNetwork {
     this.#backend = backend;
   }
 
-  async prepare(firstPort: number): Promise<void> {
+  /** @param rules the founding version, which every node's release must know */
+  async prepare(firstPort: number, rules: number): Promise<void> {
     this.#plan = planDevnet({ seed: 'outages', nodes: 4, basePort: await findFreeBasePort(4, firstPort) });
     await prepareDevnet(this.dataDir, this.#plan);
+    writeFileSync(genesisFile(this.dataDir), await devnetGenesis(this.#plan, rules));
     const portOf = (name: NodeName) => this.#node(name).peerPort + HIDDEN_PORT_OFFSET;
     for (const from of NODE_NAMES) {
       const peers = [];
