@@ -314,8 +314,10 @@ export class Account {
   }
 
   #openLabel(lookup: string, label: string): string | undefined {
+    // An account that was locked meanwhile must not pass for one whose credentials are stale.
+    const key = this.#labelKey;
     try {
-      const secrets = { lookup: fromHex(lookup), key: this.#labelKey };
+      const secrets = { lookup: fromHex(lookup), key };
       return new TextDecoder('utf-8', { fatal: true }).decode(openAccountBox(secrets, fromBase64Url(label)));
     } catch {
       return undefined;
