@@ -7,7 +7,8 @@ import { StorageError } from '../storage-error.ts';
 const [SQLITE_BUSY, SQLITE_NOTADB] = [5, 26];
 export const LOCK_FILE = 'lock.sqlite';
 const HOLDER_FILE = 'lock.holder';
-const HOLDER_TEXT_MAX = 16;
+/** The holder's file has its pid in this many characters, and then its `startOf`. */
+const PID_LENGTH = 16;
 /**
  * This process's locks, with their directories. The garbage collector would otherwise close a database and
  * release its lock.
@@ -39,11 +40,13 @@ export function lockDirectory(directory: string): () => void {
       return lockDirectory(directory);
     }
     if (!hasCode(error, SQLITE_BUSY)) throw new StorageError('write-failed', { cause: error });
-    throw new StorageError('directory-locked', { cause: error, facts: { pid: readPid(holder) } });
+    throw new StorageError('directory-locked', { cause: error, facts: { pid: readHolder(holder).pid } });
   }
   HELD.set(database, resolve(directory));
   try {
-    writeFileSync(holder, `${process.pid}\n`, { mode: 0o600 });
+    writeFileSync(holder, `${String(process.pid).padEnd(PID_LENGTH)}${startOf(process.pid)}\n`, {
+      mode: 0o600,
+    });
   } catch {
     // On a full disk the lock works without the pid file, and must still be released.
   }
@@ -59,7 +62,9 @@ export function lockDirectory(directory: string): () => void {
  * The process that holds a data directory, according to its pid file. It takes no lock and writes nothing.
  */
 export function lockHolderPid(directory: string): number | undefined {
-  const pid = readPid(join(directory, HOLDER_FILE));
+  const { pid, start } = readHolder(join(directory, HOLDER_FILE));
+  // After a crash, another process may have the holder's id.
+  if (start !== '' && ![start, ''].includes(startOf(pid))) return undefined;
   // In a new container, this process gets the id of the one that crashed in the last.
   if (pid === process.pid && ![...HELD.values()].includes(resolve(directory))) return undefined;
   try {
@@ -74,11 +79,24 @@ function hasCode(error: unknown, code: number): boolean {
   return error instanceof Error && 'errcode' in error && error.errcode === code;
 }
 
-function readPid(path: string): number {
+function readHolder(path: string): { pid: number; start: string } {
+  const text = textOf(path);
+  const pid = Number(text.slice(0, PID_LENGTH).trim());
+  return { pid: Number.isSafeInteger(pid) && pid > 0 ? pid : 0, start: text.slice(PID_LENGTH).trim() };
+}
+
+/** The boot and clock tick at which a process started (proc_pid_stat(5), field 22). Empty if the system does not say. */
+function startOf(pid: number): string {
+  // The second field is the program's name in brackets, which may contain anything.
+  const tick = textOf(`/proc/${pid}/stat`).split(') ').at(-1)?.split(' ')[19];
+  const boot = textOf('/proc/sys/kernel/random/boot_id').trim();
+  return tick === undefined || boot === '' ? '' : `${boot} ${tick}`;
+}
+
+function textOf(path: string): string {
   try {
-    const pid = Number(readFileSync(path, 'utf8').slice(0, HOLDER_TEXT_MAX).trim());
-    return Number.isSafeInteger(pid) && pid > 0 ? pid : 0;
+    return readFileSync(path, 'utf8');
   } catch {
-    return 0;
+    return '';
   }
 }

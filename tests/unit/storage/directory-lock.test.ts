@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { lockDirectory, lockHolderPid, StorageError } from '#storage';
+import { needsLinux } from '../../linux-only.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 
 function failureOf(action: () => unknown): StorageError | undefined {
@@ -34,6 +35,20 @@ describe('directory lock', () => {
     const release = lockDirectory(directory);
     expect(lockHolderPid(directory)).toBe(process.pid);
     release();
+  });
+
+  it('does not take another process for a crashed holder that had its id', (context) => {
+    needsLinux(context, 'the start times in /proc');
+    const directory = scratchDirectory();
+    const file = join(directory, 'lock.holder');
+    const release = lockDirectory(directory);
+    const text = readFileSync(file, 'utf8');
+    release();
+    writeFileSync(file, String(process.ppid).padEnd(16) + text.slice(16));
+    expect(lockHolderPid(directory)).toBeUndefined();
+    // Earlier releases wrote only the id.
+    writeFileSync(file, `${process.ppid}\n`);
+    expect(lockHolderPid(directory)).toBe(process.ppid);
   });
 
   it('can be acquired again after a release, and releasing it twice is harmless', () => {
@@ -67,6 +82,7 @@ describe('directory lock', () => {
       code: 'directory-locked',
       facts: { pid: child.pid },
     });
+    expect(lockHolderPid(directory)).toBe(child.pid);
     child.kill('SIGKILL');
     await once(child, 'exit');
     lockDirectory(directory)();
