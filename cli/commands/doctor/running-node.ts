@@ -129,7 +129,7 @@ function releaseDiagnostic({ version }: NodeStatus): Diagnostic {
     state: 'failed',
     text: `the node runs release ${version}, but ${nodeVersion} is installed`,
     safe: 'Nodes with different releases can work together.',
-    mend: 'Restart the node to run the installed release.',
+    mend: 'Restart the node. If its release stays the same, its service runs another installation: renew the units with this "phr" (INSTALL.md, "Renew the units").',
   };
 }
 
