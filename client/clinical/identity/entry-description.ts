@@ -25,6 +25,8 @@ export interface EntryDescription extends Pick<Origin, 'local'> {
   readonly isOnLine?: true;
   /** For a line of NDJSON: the hex id of its record and the digest of its content, separated by a space. */
   readonly record?: string;
+  /** Like `record`, for a resource that the FHIR server exported. Such a file may hold several charts. */
+  readonly served?: string;
   /** `isClaim`: the ledger does not prove this author, whom an imported file named. */
   readonly author?: NamedAuthor & { readonly isClaim?: true };
   /** Set for the stored emergency summary, which only repeats other entries. */
@@ -40,13 +42,15 @@ const group = (url: string, ...parts: JsonObject[][]): JsonObject[] =>
 
 /** The extension in a list, which is empty if there is nothing to say. */
 export function descriptionExtension(description: EntryDescription): JsonObject[] {
-  const { restriction, isOnLine, record, author, local, corrected, correctionOf, isDerived } = description;
+  const { restriction, isOnLine, record, served, author, local, corrected, correctionOf, isDerived } =
+    description;
   return group(
     DESCRIPTION_URL,
     part('security', 'Coding', restricts(restriction) ? RESTRICTED_LABEL : undefined),
     part('restriction', 'Code', restriction),
     part('line', 'Boolean', isOnLine),
     part('record', 'String', record),
+    part('served', 'String', served),
     group(
       'author',
       part('role', 'Code', author?.kind),
@@ -93,6 +97,7 @@ export function readDescription(holder: unknown): EntryDescription | undefined {
     means: valueOf(one, 'means', 'Code'),
   }));
   const record = textOf(valueOf(root, 'record', 'String'));
+  const served = textOf(valueOf(root, 'served', 'String'));
   const restriction =
     RESTRICTIONS.find((one) => one === valueOf(root, 'restriction', 'Code')) ??
     (partsOf(root, 'security').length > 0 ? 'other' : undefined);
@@ -111,6 +116,7 @@ export function readDescription(holder: unknown): EntryDescription | undefined {
     ...(restriction && { restriction }),
     ...(restriction && valueOf(root, 'line', 'Boolean') === true && { isOnLine: true }),
     ...(record && { record }),
+    ...(served && { served }),
     ...(valueOf(root, 'derived', 'Boolean') === true && { isDerived: true }),
   };
 }

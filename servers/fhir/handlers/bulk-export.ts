@@ -20,7 +20,7 @@ import { requireTeam } from './group.ts';
 import { operationParameters } from './operations.ts';
 import { subsetResource } from '../search/search.ts';
 import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
-import { hasErasures, sourceOf, withoutErased } from './export-erasures.ts';
+import { hasErasures, sourceOf, withoutErased, withRecordId } from './export-erasures.ts';
 import { ExportFiles, type ExportFile } from './export-files.ts';
 import { withUploadedFiles } from './uploaded-files.ts';
 import { isWhole } from '../account/chart-cache.ts';
@@ -192,7 +192,8 @@ export class BulkExports {
               elements: elementsOf(resource.resourceType, elements),
             });
         const source = isDeleted ? '' : sourceOf(view);
-        const { line, issues } = await withUploadedFiles(records, view, subset);
+        const { line: whole, issues } = await withUploadedFiles(records, view, subset);
+        const line = isDeleted ? whole : withRecordId(view, whole);
         for (const issue of issues) await files.add('error', operationOutcome([issue]), source);
         if (!isShared(resource)) await files.add(list, line, source);
         else if (updatedMs >= (shared.get(key)?.updatedMs ?? 0))

@@ -1,5 +1,6 @@
-/** Stops a finished export from serving data that a patient erased after it was created. */
-import { fromHex } from '#crypto';
+/** Stops a finished export from serving or bringing back data that a patient erased after it was created. */
+import { fromHex, utf8 } from '#crypto';
+import { exportDigestOf, withDescription, withoutDescription, type Resource } from '#client/clinical';
 import { findErased, hasErasedRecords, type CallOptions } from '#client/sdk';
 import type { FhirAccount } from '../account/account.ts';
 import { LEDGER_ID } from '../account/record-set.ts';
@@ -9,6 +10,14 @@ import type { ExportLine } from './export-files.ts';
 /** The `source` of a resource's line: its patient, and its record if it has one. */
 export const sourceOf = ({ patient, kept }: ResourceView): string =>
   `${patient} ${newestVersion(kept).recordId ?? ''}`;
+
+/** Names the record in an exported resource, so that an import into the same chart neither doubles nor restores it. */
+export function withRecordId({ kept, describe }: ResourceView, exported: Resource): Resource {
+  const { recordId, resource } = newestVersion(kept);
+  if (recordId === undefined) return exported;
+  const digest = exportDigestOf(utf8(JSON.stringify(withoutDescription(exported))));
+  return withDescription(exported, { ...describe?.(resource), served: `${recordId} ${digest}` });
+}
 
 /** Whether any record of this patient was ever erased. */
 export async function hasErasures(

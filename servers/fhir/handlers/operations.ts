@@ -11,6 +11,7 @@ import {
 import { parseObjectBody, requireValidResource } from '../write/resource-draft.ts';
 import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import { FhirError, fhirError, notFound, operationOutcome } from '../fhir-error.ts';
+import { withRecordId } from './export-erasures.ts';
 import { patientSummaryBundle, searchBundle } from './response-bundles.ts';
 import { parseDateSpan } from '../search/element-values.ts';
 import { createMatcher, matchesAnyValue } from '../search/matchers.ts';
@@ -104,10 +105,12 @@ export async function everythingOperation(
     const page = stablePage(charts, query, (past) =>
       withoutCopies([...past.values()].flatMap(({ all }) => all).filter(isAsked)),
     );
+    const matches = page.matches.map((view) => ({ ...view, resource: withRecordId(view, view.resource) }));
+    const found = { ...page, matches, included: [] };
     return {
       sent: page.matches,
       named,
-      resource: searchBundle(request, query, { ...page, included: [] }, restrictedUnless(isCovered, charts)),
+      resource: searchBundle(request, query, found, restrictedUnless(isCovered, charts)),
     };
   });
   return { status: 200, resource };

@@ -38,14 +38,23 @@ function withoutMetaDescription(item: Extract<ParsedItem, { kind: 'record' }>): 
   const isLabelled = metaList(item.resource, 'security').some(isAddedLabel);
   const description = readDescription(item.resource['meta']);
   const bytes = withMetaOf(item.bytes, resource);
-  const [record, digest] = description?.record?.split(' ') ?? [];
   // An export gives a correction the id of its record.
-  const source = description?.correctionOf ? resource['id'] : digest === exportDigestOf(bytes) && record;
-  const copyOf = /^[0-9a-f]{64}$/.exec(textOf(source) ?? '')?.[0];
+  const copyOf = description?.correctionOf
+    ? recordIdIn(resource['id'])
+    : sourceOf(bytes, description?.record);
+  const servedFrom = sourceOf(bytes, description?.served);
   return asDescribed(
-    { ...item, resource, bytes, ...(copyOf && { copyOf }) },
+    { ...item, resource, bytes, ...(copyOf && { copyOf }), ...(servedFrom && { servedFrom }) },
     { ...(isLabelled && { restriction: 'other' }), ...description },
   );
+}
+
+const recordIdIn = (value: unknown): string | undefined => /^[0-9a-f]{64}$/.exec(textOf(value) ?? '')?.[0];
+
+/** The record that a description names, unless the resource was edited after its export. */
+function sourceOf(bytes: Uint8Array, claim = ''): string | undefined {
+  const [record, digest] = claim.split(' ');
+  return digest !== undefined && digest === exportDigestOf(bytes) ? recordIdIn(record) : undefined;
 }
 
 const QUOTED_LENGTH_MAX = 120;

@@ -1,7 +1,7 @@
 /** The description that the server adds to what it serves, and removes from what it is sent. */
 import { setTimeout } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import { fromHex } from '#crypto';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { fromHex, toHex } from '#crypto';
 import { RESTRICTED_LABEL } from '#client/clinical';
 import type { PhrClient } from '#client/sdk';
 import { registerAndApprove } from '../../sdk/support/clinic.ts';
@@ -106,3 +106,56 @@ it('describes entries in $everything, $summary and $export, whose import restore
     expect(JSON.stringify(entry.resource)).not.toMatch(/security|urn:phr-mesh:entry/);
   }
 });
+
+it.each(['export', 'everything'])(
+  'an import of $%s doubles nothing, and restores no erased entry',
+  async (route) => {
+    const patient = await registerAndApprove(hospital.network, route, 'patient', 0);
+    const { id } = patient.keys;
+    const reference = `Patient/${toHex(id)}`;
+    const chart = patient.chart({ patient: id });
+    const weight = (text: string) => ({
+      resourceType: 'Observation',
+      status: 'final',
+      code: { text },
+      valueQuantity: { value: JSON.rawJSON('70.10'), unit: 'kg' },
+    });
+    await patient.carePeriods.open({ patient: id, team: hospital.ward });
+    const own = await hospital.start();
+    onTestFinished(() => own.router.close());
+    for (const fate of ['erased', 'kept']) {
+      await chart.create(JSON.parse(JSON.stringify(weight(`typed, ${fate}`))));
+      await chart.import(Buffer.from(JSON.stringify({ ...weight(`imported, ${fate}`), id: fate })));
+      const body = { ...weight(`sent, ${fate}`), id: `${route}-${fate}`, subject: { reference } };
+      await own.call('PUT', `Observation/${body.id}`, { body });
+    }
+    const entries = async (of = chart) => (await of.search({ type: 'Observation' })).entries;
+    const texts = async (of = chart) =>
+      (await entries(of)).map(({ resource }) => resource.code.text).toSorted();
+    let path = `${reference}/$everything`;
+    if (route === 'export') {
+      const started = await own.call('GET', '$export?_type=Observation', {
+        headers: { prefer: 'respond-async' },
+      });
+      const job = started.headers['content-location'];
+      while ((await own.get(job)).status === 202) await setTimeout(10);
+      path = `${job}/0.ndjson`;
+    }
+    const answer = await own.get(path);
+    const file = answer.text || JSON.stringify(answer.body);
+    const people = [toHex(id)];
+    for (const entry of await entries())
+      if (entry.resource.code.text.endsWith('erased')) await chart.erase(entry);
+    const before = await texts();
+    expect(before).not.toContain('typed, erased');
+    await chart.import(Buffer.from(file), { people });
+    expect(await texts()).toEqual(before);
+
+    // An edited resource is new, and another chart gets everything.
+    await chart.import(Buffer.from(file.replace('typed, kept', 'typed, edited')), { people });
+    expect(await texts()).toEqual([...before, 'typed, edited'].toSorted());
+    const other = hospital.partner.chart({ patient: (await hospital.admit(`Other${route}`)).id });
+    await other.import(Buffer.from(file), { people });
+    expect(await texts(other)).toHaveLength(6);
+  },
+);
