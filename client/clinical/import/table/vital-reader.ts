@@ -1,0 +1,350 @@
+/** Turns value cells into vital signs, and pairs the halves of blood pressures. */
+import { parseLabUnit } from '../../laboratory/lab-units.ts';
+import { lookupOwn } from '../../resource.ts';
+import { measure, measureBloodPressure, type LaboratoryResult } from '../../fhir/measure.ts';
+import { convertUnit, knownUnit, ucumOf } from '../../codes/units.ts';
+import {
+  BODY_MASS_INDEX,
+  DIASTOLIC,
+  GLUCOSE,
+  HEIGHT,
+  LOINC,
+  STEPS,
+  SYSTOLIC,
+  TEMPERATURE,
+  type VitalSign,
+} from '../../codes/vital-sign-codes.ts';
+import type { ParsedItem } from '../import-item.ts';
+import { observationItem, type ReadingForm } from '../observation-item.ts';
+import { normalizeHeading } from './column-heading.ts';
+import type { DeviceCode } from './device-formats.ts';
+import type { ImportColumn } from './header-row.ts';
+import { interpretation } from './laboratory-result.ts';
+import { fitsSign, givenUnit, type ValueColumn } from './layout.ts';
+import {
+  commonUnits,
+  isBlankCell,
+  minorUnit,
+  parseQuantityCell,
+  type CellQuantity,
+} from '../../datatypes/parse-value.ts';
+import { isPlaceWord } from './qualifiers.ts';
+import type { TableRow } from './table-row.ts';
+import { KEPT_MAX, reject, type ValueTable, type ValueCell } from './value-table.ts';
+
+const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/;
+const ABOVE_RANGE = /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/;
+const DEVICE_ERROR = /^(?:e|er|err|error|fehler|erreur) ?\d*$/;
+const BOTH_PRESSURES = /^(\d{2,3})\s*[/|\\-]\s*(\d{2,3})\s*(.*)$/;
+/** Measures that a day has only once, however often they are written. */
+const DAILY: readonly VitalSign[] = [STEPS, HEIGHT, BODY_MASS_INDEX];
+
+interface HalfPressure extends ValueCell {
+  /** The parsed value, or undefined if the cell was rejected. */
+  readonly quantity: CellQuantity | undefined;
+}
+
+export class VitalReader {
+  readonly #table: ValueTable;
+  readonly #halves = new Map<string, HalfPressure>();
+  /** The keys of `#halves` that got two different values for one half, so that their pairs are unknown. */
+  readonly #unpairable = new Set<string>();
+
+  constructor(table: ValueTable) {
+    this.#table = table;
+  }
+
+  /** The reading in a later column, if it only repeats this cell in another unit. Earlier releases stored either or both. */
+  inOtherUnit(
+    { row, column, effective }: ValueCell,
+    other: ValueColumn,
+  ): (ReadingForm & { column: ValueColumn }) | undefined {
+    const { role: sign } = column;
+    if (
+      typeof sign !== 'object' ||
+      other.role !== sign ||
+      other.index <= column.index ||
+      other.unit === column.unit
+    )
+      return undefined;
+    const [first, second] = [column, other].map((one) => {
+      const written = withRest(
+        parseQuantityCell(row.peek(one), sign, this.#table.layout.mark),
+        one,
+        row.copy(),
+      );
+      return written && { unit: one.unit ?? '', ...written };
+    });
+    if (!first || !second || other.rest || !isSameReading(first, second, sign)) return undefined;
+    return { ...this.#reading(other, sign, second, effective), hadNotes: true, column: other };
+  }
+
+  #reading(column: ValueColumn, sign: VitalSign, quantity: CellQuantity, effective: string): ReadingForm {
+    return {
+      key: `${sign.code}|${effective}|${column.unitText ?? ''}|${quantity.comparator ?? ''}${quantity.value}`,
+      make: (id) => measure(sign, quantity, this.#table.measureContext(id, effective)),
+    };
+  }
+
+  *vital(cell: ValueCell, earlier: readonly ReadingForm[] = []): Generator<ParsedItem> {
+    const { row, column, effective } = cell;
+    const { role: sign } = column;
+    if (typeof sign !== 'object') return yield* this.#bothPressures(cell);
+    const place = sign === TEMPERATURE && !this.#isConfirmed(column) ? this.#placeIn(row) : undefined;
+    if (place !== undefined) {
+      row.take(column);
+      return this.#table.warnings.add('column-qualified', row.line, {
+        column: column.text,
+        qualifier: place,
+      });
+    }
+    const quantity = yield* this.#quantity(cell, sign);
+    if (quantity === undefined) return;
+    if (
+      sign === STEPS &&
+      this.#table.options.stepDays?.isCountedBy(this.#table.options.name ?? '', effective) === false
+    )
+      return this.#table.warnings.add('not-a-reading', row.line, { column: column.text });
+    yield this.#vitalItem(
+      cell,
+      this.#reading(column, sign, quantity, effective),
+      column.text,
+      quantity,
+      earlier,
+    );
+  }
+
+  /** Makes the record of a vital sign. An equal one of the same day gets a number in its key, if the user keeps it. */
+  #vitalItem(
+    cell: ValueCell,
+    { key, make }: ReadingForm,
+    heading: string,
+    { unit }: CellQuantity,
+    earlier: readonly ReadingForm[] = [],
+  ): ParsedItem {
+    const { row, column, effective } = cell;
+    const { repeats, equalReadings, surveying } = this.#table.options;
+    const mayRepeat =
+      repeats !== 'merge' && !effective.includes('T') && !DAILY.some((one) => one === column.role);
+    const place = mayRepeat
+      ? `${column.index} ${row.occasion} ${row.cells.join('\0').replace(/\0+$/, '')}`
+      : '';
+    const number = (mayRepeat && equalReadings?.numberOf(key, place)) || 0;
+    if (number > 0 && repeats === undefined) {
+      const samples = [`${effective} ${heading} ${row.peek(column)}`];
+      this.#table.warnings.add('repeat-unclear', row.line, { column: heading, samples, proposed: 'keep' });
+    }
+    if (surveying) return reject(cell, 'no-value');
+    const isNumbered = number > 0 && repeats === 'keep';
+    const about = { column: heading, ...(unit === undefined ? {} : { unit }) };
+    const extras = { notes: () => this.#table.rowContext(cell).notes, earlier: isNumbered ? [] : earlier };
+    return observationItem(row.line, isNumbered ? `${key}|${number}` : key, make, about, extras);
+  }
+
+  /** Whether the user has named a column whose heading already says the same. */
+  #isConfirmed({ text, words, role }: ValueColumn): boolean {
+    return (
+      this.#table.nameOf(text).role === role &&
+      Object.keys(this.#table.options.columns ?? {}).some((heading) =>
+        [words, normalizeHeading(text)].includes(normalizeHeading(heading)),
+      )
+    );
+  }
+
+  /** Finds a measurement site such as "Skin" or "room" in a row with a temperature. */
+  #placeIn(row: TableRow): string | undefined {
+    const isSite = ({ role, words }: ImportColumn): boolean =>
+      role === 'kind' || /\b(?:site|location|place|position|sensor|ort|messort)\b/.test(words);
+    return this.#table.layout.columns
+      .filter(isSite)
+      .map((column) => row.peek(column))
+      .find((text) => normalizeHeading(text).split(' ').some(isPlaceWord));
+  }
+
+  /**
+   * Returns a cell's number and unit. If the cell is not a number, its content is yielded or counted instead.
+   */
+  *#quantity(cell: ValueCell, sign: VitalSign): Generator<ParsedItem, CellQuantity | undefined> {
+    const { row, column } = cell;
+    const { format, mark } = this.#table.layout;
+    this.#table.hasKnown = true;
+    const text = row.take(column);
+    const written = withRest(parseQuantityCell(text, sign, mark), column, row);
+    const unit = this.#understood(written?.unit ?? this.#unitOf(cell, sign), column, sign);
+    const choices = commonUnits(sign);
+    const code = written ? format?.codeOf?.(written.value, unit ?? '', column.words) : deviceWord(text);
+    if (code === 'error') yield reject(cell, 'device-error');
+    else if (unit === null) yield reject(cell, 'ambiguous');
+    else if (code !== undefined) {
+      const range = sign === GLUCOSE ? lookupOwn(format?.range ?? {}, unit ?? '') : undefined;
+      if (range && unit)
+        return code === 'below-range'
+          ? { value: range[0], unit, comparator: '<' }
+          : { value: range[1], unit, comparator: '>' };
+      yield sign === GLUCOSE
+        ? this.#table.result(
+            cell,
+            outOfRange(code, written ? undefined : text),
+            this.#table.rowContext(cell).notes,
+          )
+        : reject(cell, 'not-a-number');
+    } else if (written === undefined) yield reject(cell, 'bad-value');
+    else if (unit !== undefined) return { ...written, unit };
+    else if (choices.length === 1) return written;
+    else this.#table.warnings.add('unit-missing', this.#table.headerLine, { column: column.text, choices });
+    return undefined;
+  }
+
+  /** Replaces a word that is no known unit with the unit that the user gave. A known unit is never overruled. */
+  #understood(
+    unit: string | undefined | null,
+    column: ValueColumn,
+    sign: VitalSign,
+  ): string | undefined | null {
+    if (!unit || fitsSign(unit, sign) || parseLabUnit(unit) || !/^[\p{L}°][^\s\d]*$/u.test(unit)) return unit;
+    return (
+      knownUnit(unit.replace(/\(s\)$|[?*!]+$/i, '')) ??
+      givenUnit(column, sign, this.#table.options, undefined) ??
+      unit
+    );
+  }
+
+  /**
+   * Returns the unit from the row or the heading, falling back to the assumed unit. Returns null if the row
+   * and the heading disagree.
+   */
+  #unitOf({ row, column }: ValueCell, sign: VitalSign): string | undefined | null {
+    const unitColumn = this.#table.companion(column, 'unit');
+    const written = row.peek(unitColumn);
+    // In a row with several measures, the unit cell applies to the measure that it fits. HealthKit uses
+    // "count" for ratios.
+    const isOwn = this.#table.layout.columns[column.index]?.role === 'value';
+    const applies =
+      fitsSign(written, sign) || (isOwn && !isBlankCell(written) && knownUnit(written) !== STEPS.ucum);
+    if (!applies) return column.unit ?? column.assumedUnit;
+    const unit = ucumOf(written);
+    if (column.unit !== undefined && column.unit !== unit && fitsSign(column.unit, sign)) {
+      if (isOwn || this.#table.layout.values.length === 1) return null;
+      return column.unit;
+    }
+    row.take(unitColumn);
+    return unit;
+  }
+
+  *pair(cells: readonly ValueCell[]): Generator<ParsedItem> {
+    const halves: HalfPressure[] = [];
+    for (const cell of cells) halves.push(yield* this.half(cell));
+    yield* this.#joined(halves[0], halves[1]);
+  }
+
+  *half(cell: ValueCell): Generator<ParsedItem, HalfPressure> {
+    return {
+      ...cell,
+      quantity: yield* this.#quantity(cell, cell.column.role === SYSTOLIC ? SYSTOLIC : DIASTOLIC),
+    };
+  }
+
+  /** Pairs systolic and diastolic values from separate rows. */
+  *awaitOtherHalf(half: HalfPressure): Generator<ParsedItem> {
+    const key = `${half.effective}|${half.person}`;
+    const other = this.#halves.get(key);
+    this.#halves.delete(key);
+    if (other !== undefined && other.column.role !== half.column.role)
+      return yield* half.column.role === SYSTOLIC ? this.#joined(half, other) : this.#joined(other, half);
+    yield* this.#joined(other, undefined);
+    if (other !== undefined && other.quantity?.value !== half.quantity?.value) this.#unpairable.add(key);
+    if (this.#unpairable.has(key)) return yield* this.#joined(half, undefined);
+    if (this.#halves.size >= KEPT_MAX) yield* this.end();
+    this.#halves.set(key, half);
+  }
+
+  *#joined(upper: HalfPressure | undefined, lower: HalfPressure | undefined): Generator<ParsedItem> {
+    if (upper?.quantity && lower?.quantity)
+      yield this.#pressure(
+        upper,
+        upper.quantity,
+        lower.quantity,
+        `${upper.column.text} + ${lower.column.text}`,
+      );
+    else for (const half of [upper, lower]) if (half?.quantity) yield reject(half, 'half-pressure');
+  }
+
+  *#bothPressures(cell: ValueCell): Generator<ParsedItem> {
+    this.#table.hasKnown = true;
+    const text = cell.row.take(cell.column);
+    const [, upper, lower, own] = BOTH_PRESSURES.exec(text) ?? [];
+    const unit = this.#understood(own || this.#unitOf(cell, SYSTOLIC), cell.column, SYSTOLIC);
+    if (unit === null) return yield reject(cell, 'ambiguous');
+    if (upper === undefined)
+      return yield reject(cell, deviceWord(text) === 'error' ? 'device-error' : 'bad-value');
+    const inUnit = (digits = ''): CellQuantity => ({
+      value: Number(digits),
+      ...(unit === undefined ? {} : { unit }),
+    });
+    yield this.#pressure(cell, inUnit(upper), inUnit(lower), cell.column.text);
+  }
+
+  #pressure(cell: ValueCell, upper: CellQuantity, lower: CellQuantity, column: string): ParsedItem {
+    const { effective } = cell;
+    const key = `pressure|${effective}|${upper.comparator ?? ''}${upper.value}|${lower.comparator ?? ''}${lower.value}`;
+    const make = (id: string) =>
+      measureBloodPressure(upper, lower, this.#table.measureContext(id, effective));
+    return this.#vitalItem(cell, { key, make }, column, upper);
+  }
+
+  /** Reports blood pressures that have only a systolic or a diastolic value. */
+  *end(): Generator<ParsedItem> {
+    for (const half of this.#halves.values()) yield* this.#joined(half, undefined);
+    this.#halves.clear();
+  }
+}
+
+/** Whether two plausible quantities differ by no more than rounding does. */
+function isSameReading(first: CellQuantity, second: CellQuantity, sign: VitalSign): boolean {
+  const [low, high] = sign.plausible;
+  const [a = Number.NaN, b = Number.NaN] = [first, second].map(({ value, unit = '' }) =>
+    convertUnit(value, unit, sign.ucum),
+  );
+  const tolerance = sign.step ?? a / 100;
+  return (
+    first.comparator === second.comparator &&
+    Math.abs(a - b) <= tolerance &&
+    Math.min(a, b) >= low &&
+    Math.max(a, b) <= high
+  );
+}
+
+function deviceWord(text: string): DeviceCode | undefined {
+  const words = normalizeHeading(text);
+  if (BELOW_RANGE.test(words)) return 'below-range';
+  if (ABOVE_RANGE.test(words)) return 'above-range';
+  return DEVICE_ERROR.test(words) ? 'error' : undefined;
+}
+
+/** An out-of-range glucose from a device with unknown limits. It is stored without a number. */
+function outOfRange(code: DeviceCode, word: string | undefined): LaboratoryResult {
+  const isLow = code === 'below-range';
+  return {
+    code: { coding: [{ system: LOINC, code: GLUCOSE.code, display: GLUCOSE.display }] },
+    valueString: word ?? `${isLow ? 'Below' : 'Above'} the measuring range`,
+    interpretation: isLow ? interpretation('Low', 'L') : interpretation('High', 'H'),
+  };
+}
+
+/** Adds the remainder in the smaller unit from the adjacent column. */
+function withRest(
+  quantity: CellQuantity | undefined,
+  column: ValueColumn,
+  row: TableRow,
+): CellQuantity | undefined {
+  const [part, count] = minorUnit(column.unit ?? column.assumedUnit ?? '') ?? [];
+  if (column.rest === undefined || part === undefined || count === undefined || quantity === undefined)
+    return quantity;
+  if (quantity.unit !== undefined && minorUnit(ucumOf(quantity.unit))?.[0] !== part) return quantity;
+  const text = row.take(column.rest);
+  const rest = isBlankCell(text)
+    ? 0
+    : Number(text.replace(',', '.').replace(/ ?(?:lbs?|oz|in|cm|g|")$/i, ''));
+  const isRest = rest === 0 || (rest > 0 && rest <= count && Number.isInteger(quantity.value));
+  return isRest ? { value: quantity.value * count + rest, unit: part } : undefined;
+}
