@@ -199,7 +199,9 @@ function phraseAt(words: readonly string[], at: number): readonly [VitalRole, nu
   return /^(?:diastol|rozkurcz)/.test(words[at] ?? '') ? [DIASTOLIC, 1] : undefined;
 }
 
-const ZONE_IN_NAME = /(?<![a-z])(?:(?:utc|gmt)(?:\s*[+-][\d:]+)?|zulu|[CEMP][SD]T|[CEW]ES?T|MES?Z)(?![a-z])/i;
+/** "est." means estimated. */
+const ZONE_IN_NAME =
+  /(?<![a-z])(?!est\.)(?:(?:utc|gmt)(?:\s*[+-][\d:]+)?|zulu|[CEMP][SD]T|[CEW]ES?T|MES?Z)(?![a-z])/i;
 const ORDERS: readonly (readonly [DateOrder, RegExp])[] = [
   ['dmy', /^(?:dd?|tt|jj)[./-]mm?[./-][yja]{2}/i],
   ['mdy', /^mm?[./-]dd?[./-]yy/i],

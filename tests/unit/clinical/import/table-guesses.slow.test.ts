@@ -39,6 +39,7 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     `Collected: ${NEXT}|Test,Result|,mmol/L|Sodium,140`,
     [`140 ${NEXT}`],
   ],
+  ['an estimated time', `Time (est.),Pulse|${DAY} 08:00,60`, [`60 ${DAY}T08:00:00Z`]],
   ['a date that ends in a point', 'Date,Pulse|2024.03.13.,60', ['60']],
   ['a date in the cell beside its label', `Collected:,${DAY}|Test,Result|Sodium,140`, ['140']],
   [
