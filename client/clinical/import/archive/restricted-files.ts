@@ -64,7 +64,9 @@ async function* restrictedAddresses(
     const kind = format === 'json' && !isWhole ? 'bundle' : format;
     if (kind !== 'bundle' && kind !== 'ndjson' && kind !== 'fhir-xml') return;
     const options = { name, subject: 'Patient/any', member: { isRestricted } };
-    for await (const item of parseFile(kind, { head, source: open() }, options, { bytesRead: 0 })) {
+    for await (const item of parseFile(kind, { head, source: open(), reopen: open }, options, {
+      bytesRead: 0,
+    })) {
       if (item.kind !== 'record') continue;
       const { resource, origin } = item;
       const urls = [resource, ...objectsOf(resource['contained'])]

@@ -161,8 +161,9 @@ async function kindOf(file: FolderFile, isOnDisc: boolean): Promise<Kind> {
 async function isTable(head: Uint8Array): Promise<boolean> {
   let text = '';
   for await (const piece of skimTextStream([head], { bytesRead: 0 })) text += piece;
+  const source = [utf8(text)];
   let hasValues = false;
-  for await (const item of parseCsv([utf8(text)], { subject: 'Patient/any' }, { bytesRead: 0 }))
+  for await (const item of parseCsv(source, { subject: 'Patient/any' }, { bytesRead: 0 }, () => source))
     if (item.kind === 'record') return true;
     else hasValues ||= !['no-value', 'no-rows', 'bad-time'].includes(item.code);
   return hasValues;

@@ -14,8 +14,41 @@ export interface RowSink {
 
 const signOf = (item: ParsedItem): string | undefined =>
   item.kind === 'record' ? /^(?!laboratory)[^|]*/.exec(item.key ?? '')?.[0] : undefined;
+/** That release may have read the row's vital signs in another order, or left one out. */
 const mayBeSame = (a: ParsedItem, b: ParsedItem): boolean =>
   !signOf(a) || !signOf(b) || signOf(a) === signOf(b);
+
+/** The records that an earlier release made of a table's lines, which are paired with today's in their order. */
+export class EarlierLines {
+  /** The earlier records of each line, in the order of their columns. */
+  readonly #stored = new Map<number, (ParsedItem | undefined)[]>();
+  /** A stored record stands for one row only, so that an equal value of another day is not lost. */
+  readonly #claimed = new DigestSet();
+  readonly #mayBeSame: typeof mayBeSame;
+
+  constructor(mayPair: typeof mayBeSame = () => true) {
+    this.#mayBeSame = mayPair;
+  }
+
+  /** @param wasMisread false for records that only keep a later row from claiming them */
+  add(items: Iterable<ParsedItem>, wasMisread = true): void {
+    for (const item of items) {
+      if (item.kind !== 'record') continue;
+      const own = this.#claimed.add(...digest64(item.key ?? item.bytes)) ? item : undefined;
+      if (wasMisread) this.#stored.set(item.line, [...(this.#stored.get(item.line) ?? []), own]);
+    }
+  }
+
+  *withForms(items: Iterable<ParsedItem> = []): Generator<ParsedItem> {
+    for (const item of items) {
+      const stored = item.kind === 'record' ? this.#stored.get(item.line) : undefined;
+      const at = stored?.findIndex((one) => one === undefined || this.#mayBeSame(one, item)) ?? -1;
+      const [old] = at < 0 ? [] : (stored?.splice(at, 1) ?? []);
+      if (stored?.length === 0) this.#stored.delete(item.line);
+      yield old ? withForm(item, old) : item;
+    }
+  }
+}
 
 /** Reads a table, and adds to each record the form that an earlier release gave it. */
 export class WithEarlierReading implements RowSink {
@@ -23,10 +56,7 @@ export class WithEarlierReading implements RowSink {
   readonly #asEarlier: (row: SourceRow) => SourceRow;
   /** Undefined once it has refused the table. */
   #earlier: RowSink | undefined;
-  /** The earlier records of each line, in the order of their columns. */
-  readonly #stored = new Map<number, (ParsedItem | undefined)[]>();
-  /** A stored record stands for one row only, so that an equal value of another day is not lost. */
-  readonly #claimed = new DigestSet();
+  readonly #stored = new EarlierLines(mayBeSame);
 
   /** @param asEarlier changes a row before the earlier reader gets it */
   constructor(table: RowSink, earlier: RowSink, asEarlier = (row: SourceRow) => row) {
@@ -41,35 +71,20 @@ export class WithEarlierReading implements RowSink {
 
   push(row: SourceRow): Iterable<ParsedItem> {
     this.#readEarlier((earlier) => earlier.push(this.#asEarlier(row)));
-    return this.#withForms(this.#table.push(row));
+    return this.#stored.withForms(this.#table.push(row));
   }
 
   end(): Iterable<ParsedItem> {
     this.#readEarlier((earlier) => earlier.end());
-    return this.#withForms(this.#table.end());
+    return this.#stored.withForms(this.#table.end());
   }
 
   #readEarlier(read: (earlier: RowSink) => Iterable<ParsedItem>): void {
     try {
-      for (const item of this.#earlier ? read(this.#earlier) : []) {
-        if (item.kind !== 'record') continue;
-        const own = this.#claimed.add(...digest64(item.key ?? item.bytes)) ? item : undefined;
-        this.#stored.set(item.line, [...(this.#stored.get(item.line) ?? []), own]);
-      }
+      if (this.#earlier) this.#stored.add(read(this.#earlier));
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
       this.#earlier = undefined;
-    }
-  }
-
-  *#withForms(items: Iterable<ParsedItem>): Generator<ParsedItem> {
-    for (const item of items) {
-      const stored = item.kind === 'record' ? this.#stored.get(item.line) : undefined;
-      // That release may have read the row's vital signs in another order, or left one out.
-      const at = stored?.findIndex((one) => one === undefined || mayBeSame(one, item)) ?? -1;
-      const [old] = at < 0 ? [] : (stored?.splice(at, 1) ?? []);
-      if (stored?.length === 0) this.#stored.delete(item.line);
-      yield old ? withForm(item, old) : item;
     }
   }
 }

@@ -14,6 +14,7 @@ import type { TableImportOptions } from '../table/table-options.ts';
 import type { TableRow } from '../table/table-row.ts';
 import type { TimeGroup } from '../table/time-columns.ts';
 import { ValueReader } from '../table/value-reader.ts';
+import { withForm } from './earlier-forms.ts';
 import { EARLIER_CONTEXT_RULES } from './misread-context.ts';
 
 export class MisdatedRows {
@@ -65,10 +66,7 @@ export class MisdatedRows {
       this.#claimed.add(...digest64(item.key ?? item.bytes));
       const old = earlier.length === items.length ? earlier[i] : undefined;
       if (old?.kind !== 'record' || !this.#claimed.add(...digest64(old.key ?? old.bytes))) return item;
-      return {
-        ...item,
-        earlierForms: [...(item.earlierForms ?? []), old.bytes, ...(old.earlierForms ?? [])],
-      };
+      return withForm(item, old);
     });
   }
 }

@@ -74,9 +74,13 @@ export class OfficePackage {
     if (part === undefined || part.size === 0) return;
     const parser = new SaxesParser();
     let depth = 0;
+    // The phonetic guide of a Japanese text is skipped.
+    let isPhonetic = false;
     parser.on('opentag', ({ name, attributes }) => {
       depth += 1;
       if (depth > DEPTH_MAX) throw new RecordsError('too-large', { depthMax: DEPTH_MAX });
+      isPhonetic ||= localName(name) === 'rPh';
+      if (isPhonetic) return;
       handlers.open(localName(name), (wanted) => {
         if (wanted in attributes) return attributes[wanted];
         for (const key in attributes)
@@ -86,6 +90,7 @@ export class OfficePackage {
     });
     parser.on('closetag', ({ name }) => {
       depth -= 1;
+      isPhonetic &&= localName(name) !== 'rPh';
       handlers.close?.(localName(name));
     });
     parser.on('text', (text) => handlers.text?.(text));

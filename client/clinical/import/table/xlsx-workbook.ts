@@ -1,8 +1,9 @@
-/** An Excel workbook (ECMA-376, part 1, 18) as sheets of rows. It reports what is hidden, merged or not calculated. */
+/** An Excel workbook (ECMA-376, part 1, 18) as sheets of rows. It reports hidden sheets, and cells that are merged or not calculated. */
 import { RecordsError } from '../../records-error.ts';
 import { readCellFormats, workbookCellText, type CellFormat } from './xlsx-cells.ts';
 import { OfficePackage } from './xlsx-package.ts';
 import type { SpreadsheetEpoch } from './serial-date.ts';
+import type { SourceRow } from './table-row.ts';
 
 /** Maximum compressed size; tables of measurements are far smaller. */
 export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;
@@ -19,44 +20,21 @@ export interface Workbook {
   readonly daysSince: SpreadsheetEpoch;
 }
 
-export interface Worksheet {
+interface Worksheet {
   readonly name: string;
   readonly isHidden: boolean;
-  /** The rows that have a value or a formula. @throws RecordsError `too-large`, `breaks-off`, before the first row */
-  readonly rows: () => AsyncGenerator<SheetRow>;
+  /**
+   * Its rows, with each cell on one line, and one empty row for each gap.
+   * @throws RecordsError `too-large`, `breaks-off`, before the first row
+   */
+  readonly rows: () => AsyncGenerator<SourceRow>;
 }
 
-/** Columns count from 0. */
-export interface SheetRow {
-  /** The row number as shown in the spreadsheet, counting from 1. */
-  readonly line: number;
-  /** The text of each cell, on one line. A merged cell has its text in its first row and column only. */
-  readonly fields: readonly string[];
-  /** Whether the row is hidden manually, by a filter, or in a collapsed group. */
-  readonly isHidden: boolean;
-  /** The sheet's hidden columns, which are the same for every row. */
-  readonly hiddenColumns: ReadonlySet<number>;
-  /** The merged cells that cover part of this row. */
-  readonly merged: readonly MergedCell[];
-  /** Columns with a formula that was saved without its result. Their fields are empty. */
-  readonly uncalculated: readonly number[];
-  /** Columns that show an error, such as #DIV/0!. Their fields are empty. */
-  readonly errors: readonly number[];
-}
-
-/** A range with inclusive bounds: `top` and `bottom` are lines, `left` and `right` are columns. */
-export interface MergedCell {
+/** A merged cell: `top` and `bottom` are lines, and `left` is its first column, from 0. */
+interface MergedCell {
   readonly top: number;
   readonly bottom: number;
   readonly left: number;
-  readonly right: number;
-  readonly text: string;
-}
-
-interface SheetLayout {
-  readonly hiddenColumns: ReadonlySet<number>;
-  /** Sorted by their first row, last first. */
-  readonly ranges: Omit<MergedCell, 'text'>[];
 }
 
 /** The data shared by all sheets of a workbook. */
@@ -110,18 +88,16 @@ const plainText = (text: string): string =>
 
 async function readSharedTexts(parts: OfficePackage, path: string | undefined): Promise<string[]> {
   const texts: string[] = [];
-  let [text, isText, isPhonetic] = ['', false, false];
+  let text = '';
+  let isText = false;
   await parts.read(path, {
     open: (name) => {
       if (name === 'si') text = '';
-      // Skip phonetic guides for Japanese text.
-      if (name === 'rPh') isPhonetic = true;
-      isText = name === 't' && !isPhonetic;
+      isText = name === 't';
     },
     text: (part) => void (text += isText ? part : ''),
     close: (name) => {
       if (name === 'si') texts.push(plainText(text));
-      if (name === 'rPh') isPhonetic = false;
       isText = false;
     },
   });
@@ -155,10 +131,10 @@ class CellCursor {
 /**
  * Makes a first pass over a sheet to find its merged cells, which are listed after the rows, and to check the
  * limits.
+ * @returns them by their first row, last first
  */
-async function readLayout(parts: OfficePackage, path: string | undefined): Promise<SheetLayout> {
-  const hiddenColumns = new Set<number>();
-  const ranges: SheetLayout['ranges'] = [];
+async function readMergedCells(parts: OfficePackage, path: string | undefined): Promise<MergedCell[]> {
+  const ranges: MergedCell[] = [];
   const cursor = new CellCursor();
   let [cells, width] = [0, 0];
   const count = (more: number): void => {
@@ -172,39 +148,29 @@ async function readLayout(parts: OfficePackage, path: string | undefined): Promi
       else if (name === 'v' || name === 'is' || name === 'f') {
         count(cursor.column + 1 - width);
         width = Math.max(width, cursor.column + 1);
-      } else if (name === 'col' && isTrue(attribute('hidden'))) {
-        const first = Math.max(1, Number(attribute('min')) || 1);
-        const last = Math.min(Number(attribute('max')) || first, COLUMNS_MAX);
-        count(last - first);
-        for (let column = first; column <= last; column += 1) hiddenColumns.add(column - 1);
       } else if (name === 'mergeCell') {
         const [from = '', to = from] = (attribute('ref') ?? '').split(':');
         const [top, bottom] = [lineOf(from), lineOf(to)];
         count(Math.min(bottom, cursor.line) - top);
-        ranges.push({ top, bottom, left: columnOf(from), right: columnOf(to) });
+        ranges.push({ top, bottom, left: columnOf(from) });
       }
     },
   });
-  return { hiddenColumns, ranges: ranges.toSorted((a, b) => b.top - a.top) };
+  return ranges.toSorted((a, b) => b.top - a.top);
 }
 
 async function* readRows(
   { parts, texts, formats, daysSince }: WorkbookParts,
   path: string | undefined,
-): AsyncGenerator<SheetRow> {
-  const { hiddenColumns, ranges } = await readLayout(parts, path);
+): AsyncGenerator<SourceRow> {
+  const ranges = await readMergedCells(parts, path);
   const cursor = new CellCursor();
-  const rows: SheetRow[] = [];
-  const newRow = (isHidden: boolean) => ({
-    isHidden,
-    fields: [] as string[],
-    uncalculated: [] as number[],
-    errors: [] as number[],
-  });
-  let row = newRow(false);
+  const rows: SourceRow[] = [];
+  let row = { fields: [] as string[], uncalculated: [] as number[] };
+  let lastLine = 0;
   let cell = { type: 'n', style: 0, value: '', hasValue: false, hasFormula: false };
-  let merged: MergedCell[] = [];
-  let [isValue, isPhonetic] = [false, false];
+  let merged: (MergedCell & { readonly text: string })[] = [];
+  let isValue = false;
 
   const endCell = (): void => {
     const { type, style, value, hasValue, hasFormula } = cell;
@@ -213,7 +179,7 @@ async function* readRows(
     if (value === '' && !isUncalculated) return;
     while (row.fields.length <= cursor.column) row.fields.push('');
     if (isUncalculated) row.uncalculated.push(cursor.column);
-    else if (type === 'e') row.errors.push(cursor.column);
+    else if (type === 'e') row.fields[cursor.column] = '#ERROR';
     else if (type === 's') row.fields[cursor.column] = texts[Number(value)] ?? '';
     else row.fields[cursor.column] = plainText(workbookCellText(type, value, formats[style], daysSince));
   };
@@ -222,29 +188,32 @@ async function* readRows(
     merged = merged.filter(({ bottom }) => bottom >= line);
     for (let next = ranges.at(-1); next !== undefined && next.top <= line; next = ranges.at(-1)) {
       ranges.pop();
-      if (next.bottom >= line)
-        merged.push({ ...next, text: next.top === line ? (row.fields[next.left] ?? '') : '' });
+      const text = next.top === line && row.fields[next.left] !== '#ERROR' ? row.fields[next.left] : '';
+      if (next.bottom >= line) merged.push({ ...next, text: text ?? '' });
     }
-    if (row.fields.length > 0) rows.push({ ...row, line, hiddenColumns, merged });
+    if (row.fields.length === 0) return;
+    // An empty row separates tables, and ends the day of a diary.
+    if (line > lastLine + 1) rows.push({ line: line - 1, fields: [] });
+    lastLine = line;
+    const covered = new Map(merged.filter(({ top }) => top < line).map(({ left, text }) => [left, text]));
+    rows.push({ ...row, line, covered });
   };
 
   const pieces = parts.walk(path, {
     open: (name, attribute) => {
       if (name === 'row' || name === 'c') cursor.move(name, attribute('r'));
-      if (name === 'row') row = newRow(isTrue(attribute('hidden')));
+      if (name === 'row') row = { fields: [], uncalculated: [] };
       else if (name === 'c') {
         const [type, style] = [attribute('t') ?? 'n', Number(attribute('s') ?? 0)];
         cell = { type, style, value: '', hasValue: false, hasFormula: false };
       } else if (name === 'f') cell.hasFormula = true;
-      else if (name === 'rPh') isPhonetic = true;
-      isValue = name === 'v' || (name === 't' && !isPhonetic);
+      isValue = name === 'v' || name === 't';
       cell.hasValue ||= isValue;
     },
     text: (text) => void (cell.value += isValue ? text : ''),
     close: (name) => {
       isValue = false;
-      if (name === 'rPh') isPhonetic = false;
-      else if (name === 'c') endCell();
+      if (name === 'c') endCell();
       else if (name === 'row') endRow();
     },
   });

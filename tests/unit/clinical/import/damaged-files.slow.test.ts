@@ -49,11 +49,11 @@ describe.each([
   ['zip64.zip', ZIP_64, 1],
   ['pulse.xlsx', PULSE_WORKBOOK, 1],
 ])('%s', (name, whole: Uint8Array, count) => {
-  it('reads the file in chunks of any size, from a stream or from a source that can be reopened', async () => {
+  it('reads the file in chunks of any size, from a list or from a source that can be reopened', async () => {
     const expected = await read(name, [whole]);
     expect(expected).toEqual({ records: Array(count).fill(expect.any(String)) });
     for (const size of [1, 7, 100]) {
-      expect(await read(name, inChunks(whole, size).values())).toEqual(expected);
+      expect(await read(name, [...inChunks(whole, size)])).toEqual(expected);
       expect(await read(name, () => inChunks(whole, size).values())).toEqual(expected);
     }
   });
@@ -120,9 +120,9 @@ describe('a gzip file with padding', () => {
     expect(expected.records).toHaveLength(6);
     for (const zeros of [0, 1, 3, 4, 9, 10, 40_000])
       for (const size of [7, 50_000])
-        expect(await read('a.csv.gz', inChunks(Buffer.concat([members, Buffer.alloc(zeros)]), size))).toEqual(
-          expected,
-        );
+        expect(
+          await read('a.csv.gz', () => inChunks(Buffer.concat([members, Buffer.alloc(zeros)]), size)),
+        ).toEqual(expected);
   });
 
   it('reports damage when zeros replace the end of the file, or when other data follows it', async () => {

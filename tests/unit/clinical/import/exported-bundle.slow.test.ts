@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { BUNDLE_BYTES_MAX, bundleOf, importBundle } from '#client/clinical';
+import { BUNDLE_BYTES_MAX, bundleOf } from '#client/clinical';
+import { importBundle } from './parsers.ts';
 import { exportedEntries } from '../../../../client/clinical/import/fhir/exported-bundle.ts';
 import { fc } from '../../../seeded.ts';
 

@@ -4,7 +4,7 @@
  * automatic collection depends on the machine's load.
  */
 import process from 'node:process';
-import { importAppleHealth } from '#client/clinical';
+import { importAppleHealth } from './parsers.ts';
 import { generateAppleHealthExport } from './apple-health-generator.ts';
 
 const encoder = new TextEncoder();

@@ -2,10 +2,6 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { ImportOverviewBuilder } from '../../../../client/clinical/import/overview.ts';
 import {
-  importAppleHealth,
-  importBundle,
-  importCsv,
-  importNdjson,
   openRecords,
   previewResource,
   RecordsError,
@@ -13,6 +9,7 @@ import {
   type ImportItem,
   type ImportOptions,
 } from '#client/clinical';
+import { importAppleHealth, importBundle, importCsv, importNdjson } from './parsers.ts';
 import { HL7_EXAMPLES } from '../fhir-validators.ts';
 import { generateAppleHealthExport, inChunks } from './apple-health-generator.ts';
 import { SYNTHEA_BUNDLES } from '../synthea.ts';

@@ -151,17 +151,11 @@ it("reports a workbook's hidden, merged and uncalculated content", async () => {
       'veryHidden',
     ),
   );
-  const merged = [{ top: 1, bottom: 2, left: 0, right: 0, text: 'a < b' }];
   expect(sheets).toMatchObject([{ name: 'One', isHidden: true }]);
   expect(await Array.fromAsync(sheets[0]!.rows())).toMatchObject([
-    {
-      line: 1,
-      fields: ['a < b', 'two lines _x0041_', '&'],
-      isHidden: false,
-      merged,
-      hiddenColumns: new Set([1, 2]),
-    },
-    { line: 2, isHidden: true, merged, uncalculated: [1], errors: [3] },
-    { line: 1_048_576, fields: ['2'], merged: [], uncalculated: [] },
+    { line: 1, fields: ['a < b', 'two lines _x0041_', '&'], covered: new Map() },
+    { line: 2, fields: ['', '', '', '#ERROR'], covered: new Map([[0, 'a < b']]), uncalculated: [1] },
+    { line: 1_048_575, fields: [] },
+    { line: 1_048_576, fields: ['2'], covered: new Map(), uncalculated: [] },
   ]);
 });

@@ -5,7 +5,8 @@
 import Papa from 'papaparse';
 import { expect, it } from 'vitest';
 import { Options } from '#cli';
-import { importCsv, RecordsError, type ImportAnswers, type ImportItem } from '#client/clinical';
+import { RecordsError, type ImportAnswers, type ImportItem } from '#client/clinical';
+import { importCsv } from './parsers.ts';
 import { parseImportOptions } from '../../../../cli/commands/import/options.ts';
 import { fc } from '../../../seeded.ts';
 import { IMPORT_INPUTS } from './import-inputs.ts';

@@ -15,13 +15,12 @@ const sheet = (heading: string, value: string) => [
 /** Parses a workbook, or a CSV text whose rows end in `|`. */
 function parse(content: string | Uint8Array, options = {}) {
   const isText = typeof content === 'string';
-  const source = (async function* () {
-    yield isText ? new TextEncoder().encode(content.replaceAll('|', '\n')) : content;
-  })();
+  const source = [isText ? new TextEncoder().encode(content.replaceAll('|', '\n')) : content];
   return (isText ? parseCsv : parseXlsx)(
     source,
     { subject: 'Patient/1', zone: 'UTC', ...options },
     { bytesRead: 0 },
+    () => source,
   );
 }
 

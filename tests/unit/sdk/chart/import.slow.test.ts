@@ -233,7 +233,7 @@ describe('chart.import', () => {
     };
     await chart.import(night(1, 'F', 'OBX|1|NM|2823-3^Potassium^LN||4.1|mmol/L|||||F'));
     if (kind === 'its own') journal.append([`import ${'0'.repeat(16)}`]);
-    const { items } = await openRecords(night(2, 'X').stream(), {
+    const { items } = await openRecords(() => night(2, 'X').stream(), {
       name: 'results.hl7',
       subject: 'Patient/p1',
     });
