@@ -68,5 +68,6 @@ it('reads the journals of releases 0.2.0 and 0.3.0, even if a record was erased 
   await run({ undo: true });
   expect(await storedIds(maria)).toEqual([]);
   writeFileSync(`${path}.phr-imported`, `${patient}\nundone\n`);
-  expect(await run()).toMatch(/uploaded +3/);
+  // Such a journal does not list the erasure, but the chart does.
+  expect(await run()).toMatch(/uploaded +2[^]*erased-before +1/);
 });

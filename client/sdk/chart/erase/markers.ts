@@ -1,12 +1,19 @@
-/** Leaves an empty record for each erased HL7 message, FHIR write or file in a resource, by which a resend is recognised. */
+/**
+ * Leaves an empty record for each erased HL7 message, FHIR write, table row or file in a resource, by which it is
+ * recognised if it comes again as other bytes.
+ */
 import { equalBytes, utf8 } from '#crypto';
 import {
   attachmentsIn,
   binaryContents,
   erasureMarkerOf,
   isHl7Original,
+  ownTraces,
+  rowReadingOf,
   writeMarkerOf,
   type Resource,
+  type RowTrace,
+  type StoredForm,
 } from '#client/clinical';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { EntryCopy } from '../../reading/entries/entry-copies.ts';
@@ -47,6 +54,30 @@ export async function markErasures(
     ...originals.flatMap((resource) => erasureMarkerOf(resource) ?? []),
   ];
   markers.push(...(await findEmbeddedFiles(chart, copies, versions, options)).map(fileMarkerOf));
+  const rows = versions.flatMap((version) => rowMarkersOf(version, 'erased'));
+  await leaveMarkers({ client, patient }, [...markers, ...rows], options);
+}
+
+/**
+ * The marker of a decision about a table's row. One with an empty text says that its month has such markers.
+ * @param decision `erased`, or for a withheld row that an undo erases, its grant as in `byGrant`
+ */
+export const rowMarkerOf = (
+  { text, category, month }: Omit<RowTrace, 'isWeak'>,
+  decision: string,
+): StoredForm => ({ resource: utf8(`row ${decision} ${text}`), category, month });
+
+export function rowMarkersOf(record: OpenedRecord, decision: string): StoredForm[] {
+  const reading = rowReadingOf(parseRecordResource(record));
+  const traces = reading ? ownTraces(reading) : [];
+  return traces.flatMap((trace) => [trace, { ...trace, text: '' }].map((one) => rowMarkerOf(one, decision)));
+}
+
+export async function leaveMarkers(
+  { client, patient }: Pick<ErasureContext, 'client' | 'patient'>,
+  markers: readonly StoredForm[],
+  options: CallOptions,
+): Promise<void> {
   const named = markers.map((marker): UploadRecord => ({
     ...marker,
     keywords: [ERASED_KEYWORD, FILE_PART_KEYWORD],
@@ -54,7 +85,7 @@ export async function markErasures(
     labels: [],
   }));
   if (named.length === 0) return;
-  // The message's content only determines the nonce, and is not stored.
+  // A marker's content only determines the nonce, and is not stored.
   const { fresh } = await client.records.withoutAnchored({ patient, records: named }, options);
   const records = fresh.map((one) => ({ ...one, resource: utf8('{"resourceType":"Basic"}') }));
   if (records.length > 0) await client.records.upload({ patient, records }, { ...options, summary: 'later' });

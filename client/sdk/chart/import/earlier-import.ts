@@ -18,7 +18,7 @@ import { byGrant, withGrant, type Decisions, type EarlierImport } from './journa
 
 const BATCH_RECORDS = 256;
 
-interface Target {
+export interface Target {
   readonly client: ChartClient;
   readonly patient: Uint8Array;
   readonly records: ChartRecords;
@@ -36,30 +36,32 @@ export async function readDecisions(
   ids: readonly string[],
   options: CallOptions,
 ): Promise<Decisions> {
-  const { client, patient } = target;
-  const { all } = await client.records.marks({ patient, withEvidence: false }, options);
   const erased = new Set<string>();
   for (const group of chunks(ids, 16 * BATCH_RECORDS)) {
-    const entries = await client.records.anchored(group.map(fromHex), options);
+    const entries = await target.client.records.anchored(group.map(fromHex), options);
     for (const [i, id] of group.entries()) if (typeof entries[i]?.erasedHeight === 'number') erased.add(id);
   }
-  const lines = await findLineMembers(target, options);
-  const onLines = ids.filter((id) => lines.withheld.has(id));
-  const withheld = new Set([...ids.filter((id) => all.get(id) === 'chosen'), ...onLines]);
-  for (const id of onLines) withheld.add(withGrant(id, toHex(LINE_SCOPE)));
-  for (const grant of await readMarkedGrants(client, patient, options)) {
-    const { ofShare } = await client.records.marks({ patient, grant, withEvidence: false }, options);
-    for (const id of ids) if (hidesEntry(ofShare.get(id))) withheld.add(withGrant(id, toHex(grant)));
-  }
-  return { erased, withheld };
+  const wanted = new Set(ids);
+  const withheld = [...(await readWithheld(target, options))].filter((one) => wanted.has(one.slice(0, 64)));
+  return { erased, withheld: new Set(withheld) };
 }
 
-/** The patient's grants that have marks of their own, other than those of evidence. */
-async function readMarkedGrants(
-  client: ChartClient,
-  patient: Uint8Array,
-  options: CallOptions,
-): Promise<Uint8Array[]> {
+/** All of the chart's records that are kept out of shares by somebody's choice. */
+export async function readWithheld(target: Target, options: CallOptions): Promise<Decisions['withheld']> {
+  const { client, patient } = target;
+  const { all } = await client.records.marks({ patient, withEvidence: false }, options);
+  const withheld = new Set([...all].flatMap(([id, mark]) => (mark === 'chosen' ? id : [])));
+  for (const id of (await findLineMembers(target, options)).withheld)
+    withheld.add(id).add(withGrant(id, toHex(LINE_SCOPE)));
+  for (const grant of await readMarkedGrants(target, options)) {
+    const { ofShare } = await client.records.marks({ patient, grant, withEvidence: false }, options);
+    for (const [id, mark] of ofShare) if (hidesEntry(mark)) withheld.add(withGrant(id, toHex(grant)));
+  }
+  return withheld;
+}
+
+/** The ids of all grants that were ever made of the patient's records. */
+export async function readGrants({ client, patient }: Target, options: CallOptions): Promise<Uint8Array[]> {
   const count = readCount(
     (await client.read([listCountKey('grants-of', patient)], options)).get,
     'grants-of',
@@ -71,7 +73,14 @@ async function readMarkedGrants(
     positions.map((i) => listItemKey('grants-of', patient, i)),
     options,
   );
-  const grants = positions.flatMap((i) => readItem(listed.get, 'grants-of', patient, i) ?? []);
+  return positions.flatMap((i) => readItem(listed.get, 'grants-of', patient, i) ?? []);
+}
+
+/** The patient's grants that have marks of their own, other than those of evidence. */
+async function readMarkedGrants(target: Target, options: CallOptions): Promise<Uint8Array[]> {
+  const { client, patient } = target;
+  const grants = await readGrants(target, options);
+  if (grants.length === 0) return [];
   const { get } = await client.read(
     grants.map((grant) => stateKeys.markCounts(patient, grant)),
     options,
@@ -184,7 +193,8 @@ async function listReadings(
 ): Promise<Reading[]> {
   const places = new Map(ids.map((id, place) => [id, place]));
   const readings: Reading[] = [];
-  const look = async (records: readonly UploadRecord[]): Promise<void> => {
+  for await (const batch of recordBatches(items)) {
+    const records = batch.map((item) => importedRecord(item, { author: toHex(client.keys.id) }));
     const found = new Map<Uint8Array, number | undefined>();
     const onFound = ({ resource }: UploadRecord, id: Uint8Array): void =>
       void found.set(resource, places.get(toHex(id)) ?? found.get(resource));
@@ -195,17 +205,20 @@ async function listReadings(
       const reading = { nonce: nonces.get(resource), earlier: found.get(resource) };
       if (reading.nonce !== undefined || reading.earlier !== undefined) readings.push(reading);
     }
-  };
-  const batch: UploadRecord[] = [];
+  }
+  return readings;
+}
+
+/** Reads a file's records, up to any fault. The import itself will report what is wrong with the file. */
+export async function* recordBatches(
+  items: AsyncIterable<ImportItem>,
+): AsyncGenerator<Extract<ImportItem, { kind: 'record' }>[]> {
+  const batch: Extract<ImportItem, { kind: 'record' }>[] = [];
   try {
-    for await (const item of items) {
-      if (item.kind === 'record') batch.push(importedRecord(item, { author: toHex(client.keys.id) }));
-      if (batch.length === BATCH_RECORDS) await look(batch.splice(0));
-    }
+    for await (const item of items)
+      if (item.kind === 'record' && batch.push(item) === BATCH_RECORDS) yield batch.splice(0);
   } catch (error) {
-    // The import itself will report what is wrong with the file.
     if (!(error instanceof RecordsError)) throw error;
   }
-  await look(batch);
-  return readings;
+  yield batch;
 }

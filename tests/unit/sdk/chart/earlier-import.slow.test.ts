@@ -1,5 +1,7 @@
-import { expect, it } from 'vitest';
-import { toHex, utf8 } from '#crypto';
+import { describe, expect, it } from 'vitest';
+import { DAY_MS } from '#base';
+import { fromHex, toHex, utf8 } from '#crypto';
+import { CATEGORIES } from '#client/clinical';
 import type { Chart, ImportOptions, PhrClient } from '#client/sdk';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { openClinic } from '../support/clinic.ts';
@@ -144,7 +146,10 @@ it('stops a table whose earlier import has another journal, but no other day’s
     '2026-03-05 08:00,70\n2026-03-06 08:00,73',
   ])
     expect(await store(utf8(`Date,Weight (kg)\n${rows}\n`), inZone('east'))).toMatchObject({ stored: 2 });
-  expect(await store(DIARY, { ...inZone('west'), keepsEarlier: true })).toMatchObject({ stored: 4 });
+  expect(await store(DIARY, { ...inZone('west'), keepsEarlier: true })).toMatchObject({
+    stored: 3,
+    rejectedByCode: { 'erased-before': 1 },
+  });
 });
 
 it('stops a renamed table whose values end in a zero', async () => {
@@ -175,4 +180,114 @@ it('does not stop the second sample of a day', async () => {
     );
   await chart.import(sample(4.6, 139));
   expect(await chart.import(sample(7.1, 134))).toMatchObject({ stored: 2 });
+});
+
+describe('a misread table that comes back under another name, with another journal', () => {
+  const rows = (head: string, ...lines: string[]): string => [head, ...lines].join('\n');
+  const weights = (head: string, dateOf: (day: number) => string): string =>
+    rows(head, ...[1, 2, 3].map((day) => `${dateOf(day)},${100 + day}`));
+  const timed = weights('Date,Weight (kg)', (day) => `2026-03-0${day} 08:00`);
+  const open = weights('Date,Weight (kg)', (day) => `0${day}/04/2026`);
+  const bare = weights('Date,Weight', (day) => `2026-03-0${day}`);
+  const results = (...values: string[]): string[] =>
+    ['HIV', 'Lipase', 'TSH'].map((test, i) => `2026-03-01,${test},${values[i]}`);
+  const two = rows('Date,Test,Result (old),Value', ...results('reactive,pending', '30,31', '3,4'));
+  const words = results('reactive', '30', '3');
+  const marked = rows('Date,Test,Result', ...results('"1,125"', '"2,250"', '"3,500"'));
+
+  const MISREADINGS: [string, string, ImportOptions, string, ImportOptions][] = [
+    ['zone', timed, inZone('east'), timed, inZone('west')],
+    ['order of dates', open, { dateOrder: 'mdy' }, weights('Day,Weight (kg)', (d) => `2026-04-0${d}`), {}],
+    ['unit', bare, { units: [{ unit: 'kg' }] }, bare.replace('Weight', 'Weight (lb)'), {}],
+    ['decimal mark', marked, { decimalMark: '.' }, marked, { decimalMark: ',' }],
+    [
+      'measure',
+      timed.replace('Weight (kg)', 'Reading'),
+      { zone: 'UTC', columns: { Reading: 'heart rate' } },
+      timed,
+      { zone: 'UTC' },
+    ],
+    [
+      'specimen',
+      rows('Date,Test,Result', ...words),
+      {},
+      rows('Date,Test,Result,Specimen', ...words.map((line) => `${line},CSF`)),
+      {},
+    ],
+    [
+      'column',
+      two,
+      { columns: { 'Result (old)': 'value', Value: 'ignore' } },
+      two,
+      { columns: { 'Result (old)': 'ignore', Value: 'value' } },
+    ],
+  ];
+
+  /** Imports a table of three readings, erases the first and withholds the second. */
+  async function misread(table: string, answers: ImportOptions, release?: '0.10.0') {
+    const { network, maria, bob } = await openClinic();
+    const [chart, journal] = [maria.chart(), newJournal()];
+    const importer = release ? (await releasedClientOf(release, network, maria.keys)).chart() : chart;
+    await importer.import(new File([table], 'first.csv'), { ...answers, journal });
+    const listed = async (reader: Chart): Promise<string[]> =>
+      (await reader.search({ type: 'Observation' })).entries.map(({ id }) => toHex(id));
+    const stored = await listed(chart);
+    const [first, second] = journal.read().filter((line) => stored.includes(line));
+    await chart.erase(fromHex(first));
+    await chart.withhold(fromHex(second));
+    const terms = { delegate: bob.keys.id, categories: CATEGORIES, expiresAtMs: network.timeMs + DAY_MS };
+    const share = () => network.client(maria.keys).chart().share(terms);
+    return {
+      undo: () => chart.undoImport({ journal }),
+      again: (edited: string, options: ImportOptions) =>
+        network
+          .client(maria.keys)
+          .chart()
+          .import(new File([edited], 'second.csv'), { ...options, journal: newJournal() }),
+      counts: async () => ({
+        own: (await listed(network.client(maria.keys).chart())).length,
+        shared: (await listed(network.client(bob.keys).chart({ grant: (await share()).grant }))).length,
+      }),
+    };
+  }
+
+  it.each(MISREADINGS)(
+    'is stopped, and keeps its decisions through the undo, if it had the wrong %s',
+    async (_, table, wrong, edited, right) => {
+      const { undo, again, counts } = await misread(table, wrong);
+      await expect(again(edited, right)).rejects.toMatchObject({ code: 'resembles-stored' });
+      await undo();
+      const { skipped } = await again(edited, right);
+      expect(skipped.filter(({ code }) => code === 'erased-before')).toMatchObject([{ line: 2 }]);
+      expect(await counts()).toEqual({ own: 2, shared: 1 });
+      expect(await again(edited, right)).toMatchObject({ stored: 0 });
+      await again(edited, { ...right, isRestoring: true });
+      expect(await counts()).toEqual({ own: 3, shared: 2 });
+    },
+  );
+
+  it('keeps them if both readings are wanted, and if 0.10.0 made the first', async () => {
+    const { again, counts } = await misread(timed, inZone('east'), '0.10.0');
+    await again(timed, { ...inZone('west'), keepsEarlier: true });
+    expect(await counts()).toEqual({ own: 4, shared: 2 });
+  });
+
+  it('is stopped if only one of many rows was misread', async () => {
+    const chart = (await openClinic()).maria.chart();
+    const others = Array.from({ length: 140 }, (_, i) => `2026-03-01,Test ${i},${i}`);
+    const table = utf8(rows('Date,Test,Result', ...others.toSpliced(70, 0, '2026-03-01,TSH,"1,125"')));
+    await chart.import(table, { decimalMark: '.', journal: newJournal() });
+    await expect(chart.import(table, { decimalMark: ',', journal: newJournal() })).rejects.toMatchObject({
+      code: 'resembles-stored',
+    });
+  });
+
+  it('takes no other reading for the erased or the withheld one', async () => {
+    const diary = rows('Date,Weight (kg)', '2026-03-04,70', '2026-03-05,71', '2026-03-06,72');
+    const { again, counts } = await misread(diary, {});
+    // The same values on days that could be exchanged, another value of one day, and another measure.
+    expect(await again(rows(diary, '2026-04-03,70', '2026-05-03,71'), {})).toMatchObject({ stored: 2 });
+    expect(await again('Date,Weight (kg),Pulse\n2026-03-04,70.5,70', {})).toMatchObject({ stored: 2 });
+    expect(await counts()).toEqual({ own: 6, shared: 5 });
+  });
 });
