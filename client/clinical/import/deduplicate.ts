@@ -1,4 +1,6 @@
+import { isListEntry } from '../filing.ts';
 import { soleNameOf } from '../identity/origin.ts';
+import { resourceKeyOf } from '../identity/reference.ts';
 import { RecordsError } from '../records-error.ts';
 import type { ImportFormat, ImportItem, ImportOptions, ParsedItem } from './import-item.ts';
 import { digest64, digestHex, DigestSet } from '../identity/digest-set.ts';
@@ -18,6 +20,8 @@ export async function* deduplicate(
 ): AsyncGenerator<ImportItem> {
   if (checkpoint && checkpoint.format !== format) throw new RecordsError('checkpoint-mismatch');
   const [seen, restricted] = [new DigestSet(), new DigestSet()];
+  /** In a folder: the last state that a file gave of each allergy, medicine and condition. */
+  const states = new Map<string, string>();
   let items = 0;
   let [high, low] = [0, 0];
   for await (const one of parsed) {
@@ -31,7 +35,12 @@ export async function* deduplicate(
     const identity = server === undefined ? digest : digest64(`${server} ${digestHex(digest)}`);
     // A repeat is not stored twice, but its restriction must reach the first copy.
     const restricts = one.kind === 'record' && one.restriction !== undefined && restricted.add(...identity);
-    const isNew = one.kind !== 'record' || seen.add(...identity) || restricts;
+    const entry =
+      one.kind === 'record' && one.part && isListEntry(one.resource) && resourceKeyOf(one.resource);
+    const isChange = entry ? states.has(entry) && states.get(entry) !== digestHex(identity) : false;
+    if (entry) states.set(entry, digestHex(identity));
+    const isFirst = one.kind !== 'record' || seen.add(...identity);
+    const isReturn = isChange && !isFirst;
     items += 1;
     [high, low] = [Math.imul(high ^ digest[0], 2_654_435_761), Math.imul(low ^ digest[1], 1_597_334_677) + 1];
     const fingerprint = digestHex([high, low]);
@@ -42,9 +51,9 @@ export async function* deduplicate(
     }
     const progress = { checkpoint: { format, items, fingerprint }, bytesRead: counter.bytesRead };
     if (one.kind === 'reject') yield { ...one, ...progress };
-    else if (isNew) {
+    else if (isFirst || restricts || isReturn) {
       const { key: _, ...record } = one;
-      yield { ...record, ...progress };
+      yield { ...record, ...progress, ...(isReturn && { isReturn }) };
     } else {
       const part = one.part === undefined ? {} : { part: one.part };
       yield { kind: 'duplicate', line: one.line, ...part, ...progress };

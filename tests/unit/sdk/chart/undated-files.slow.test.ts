@@ -46,6 +46,17 @@ describe('a return to an earlier state', () => {
     expect(await linesOf(chart, 'allergies')).not.toContain('check which applies');
   });
 
+  it.each([
+    [[active, resolved, active], /Latex.*check which applies/],
+    [[active, active, resolved], /^(?!.*Latex)/],
+  ])('follows the order of the files in a folder', async (states, shown) => {
+    const chart = (await openClinic()).maria.chart();
+    const files = states.map((state, i) => ({ path: `${i}.json`, file: file(`${i}.json`, state) }));
+    await chart.import({ files });
+    expect(await linesOf(chart, 'allergies')).toMatch(shown);
+    expect(await chart.import({ files })).toMatchObject({ stored: 0 });
+  });
+
   it('is noticed in a file that is overwritten each night, and undoes no change that was made here', async () => {
     const { maria, alice } = await openClinic();
     const chart = alice.chart({ patient: maria.keys.id });
