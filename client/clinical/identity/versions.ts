@@ -330,14 +330,18 @@ const otherTopicOf = (resource: Resource): string | undefined =>
     ? membersOf(resource, OTHER_TOPIC)
     : undefined;
 
+const isCopied = (...pair: Resource[]): boolean => pair.some((one) => authorshipOf(one)?.copiedBy);
+
 function replaces(newer: Resource, older: Resource): boolean {
   if (isSameServer(newer, older)) return true;
   if (areDistinct(newer, older)) return false;
   if (isGloballyUnique(sourceIdOf(newer))) return true;
   if (namesOtherDrug(originOf(newer), originOf(older)) && contentOf(newer) === contentOf(older)) return false;
+  // Equal prescriptions are stored twice only if their drugs differ. Releases up to 0.10.0 did not note the drug.
+  if (JSON.stringify(newer) === JSON.stringify(older))
+    return originOf(newer).drug === undefined || originOf(older).drug !== undefined || isCopied(newer, older);
   const identifiers = identifiersOf(older['identifier']);
   if (identifiersOf(newer['identifier']).some((one) => identifiers.includes(one))) return true;
-  if (JSON.stringify(newer) === JSON.stringify(older)) return true;
   const topic = topicOf(newer);
   if (topic !== topicOf(older) || differInDrug(newer, older)) return false;
   if (differ(otherTopicOf(newer), otherTopicOf(older))) return false;

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Chart } from '#client/sdk';
 import { toHex } from '#crypto';
+import { releasedClientOf } from '../../../support/released-programs.ts';
 import { openClinic } from '../support/clinic.ts';
 
 const file = (name: string, ...resources: object[]): File =>
@@ -70,24 +71,30 @@ describe('a return to an earlier state', () => {
   });
 });
 
-it('keeps equal prescriptions apart whose files name different drugs, and stores neither twice', async () => {
-  const chart = (await openClinic()).maria.chart();
-  const request = {
-    resourceType: 'MedicationRequest',
-    id: '1',
-    status: 'active',
-    medicationReference: { reference: 'Medication/1' },
-  };
-  const prescribing = (name: string, code: object): File =>
-    file(name, request, { resourceType: 'Medication', id: '1', code });
-  for (const name of ['Warfarin', 'Lithium', 'Warfarin', 'Lithium'])
-    await chart.import(prescribing(`${name}.json`, { text: name }));
-  await chart.import(
-    prescribing('coded.json', { text: 'Lithium', coding: [{ system: 'urn:drugs', code: '7' }] }),
-  );
-  expect((await chart.search({ type: 'MedicationRequest' })).entries).toHaveLength(2);
-  expect(await linesOf(chart, 'drugs')).toMatch(/^(?=.*Warfarin)(?=.*Lithium)/);
-});
+it.each([undefined, '0.10.0'] as const)(
+  'keeps equal prescriptions apart whose files name different drugs, and stores neither twice (first by %s)',
+  async (release) => {
+    const { network, maria } = await openClinic();
+    const chart = maria.chart();
+    const request = {
+      resourceType: 'MedicationRequest',
+      id: '1',
+      status: 'active',
+      medicationReference: { reference: 'Medication/1' },
+    };
+    const prescribing = (name: string, code: object): File =>
+      file(name, request, { resourceType: 'Medication', id: '1', code });
+    const first = release ? (await releasedClientOf(release, network, maria.keys)).chart() : chart;
+    await first.import(prescribing('first.json', { text: 'Warfarin' }));
+    for (const name of ['Warfarin', 'Lithium', 'Warfarin', 'Lithium'])
+      await chart.import(prescribing(`${name}.json`, { text: name }));
+    await chart.import(
+      prescribing('coded.json', { text: 'Lithium', coding: [{ system: 'urn:drugs', code: '7' }] }),
+    );
+    expect((await chart.search({ type: 'MedicationRequest' })).entries).toHaveLength(2);
+    expect(await linesOf(chart, 'drugs')).toMatch(/^(?=.*Warfarin)(?=.*Lithium)/);
+  },
+);
 
 it('hides an older version behind a correction that names the patient by her id, but not another day’s result', async () => {
   const { maria } = await openClinic();
