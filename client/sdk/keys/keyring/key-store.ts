@@ -12,6 +12,7 @@ import type { Submitted } from '../../network/ledger/submission.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { DevicePlan, GenerationSeed } from '../../network/vault/keyring-contents.ts';
 import type { HeldGeneration } from './generation-chain.ts';
+import type { TeamAccess } from '../team-keys/team-access.ts';
 
 /** One patient's keys. */
 export interface KeyStore {
@@ -79,8 +80,8 @@ export interface KeyringStatus {
   readonly isInTeam?: boolean;
   /** This client writes under the newest generation, but only a full custodian can renew it. */
   readonly cannotRenew?: boolean;
-  /** Set within the hour after this person enrolled the patient. A `writer` has no other ground, and may not read. */
-  readonly enroller?: 'reader' | 'writer' | undefined;
+  /** The person's access through teams, a card or an enrolment. */
+  readonly access?: TeamAccess | undefined;
   /** This client lacks a committed generation. */
   readonly hasGap?: boolean;
   /** The error for a box or supplement that no node could supply. A later load may find more keys. */
