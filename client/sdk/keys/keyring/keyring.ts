@@ -3,7 +3,6 @@ import {
   deriveCompartment,
   equalBytes,
   fromHex,
-  sealKeyBox,
   toHex,
   writerKit,
   type Compartment,
@@ -442,23 +441,6 @@ export class Keyrings {
         if (isLedgerRefusal(error, 'too-many-boxes')) await this.startGeneration(patient, [], options);
       }
     }
-  }
-
-  /** Gives the patient a box of her own for the generation that her card unlocks, which makes her a reader. */
-  async keepUnlocked(options: CallOptions): Promise<Submitted> {
-    const { backend, blocks, keys, submission } = this.#connection;
-    const { id: patient } = keys;
-    const newest = await this.loadNewest(patient, options);
-    if (newest === undefined) throw errorFor('keys-missing');
-    const box = await blocks.putRaw(
-      sealKeyBox(backend, newest, { id: patient, seal: keys.seal.publicKey }),
-      options,
-    );
-    return await submission.submit(
-      'keyring.give',
-      { patient, recipient: patient, recipientKey: keys.sign.publicKey, box, kitSerial: newest.serial },
-      options,
-    );
   }
 
   #requireConfirmed(patient: Uint8Array): void {
