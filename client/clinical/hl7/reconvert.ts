@@ -1,7 +1,7 @@
 /**
  * Finds what earlier releases converted wrongly, by converting the stored originals again. They lost a specimen such as
- * `U^Urine`, linked susceptibilities to a colony count or a guessed organism, and removed the findings that a later message
- * merely left out.
+ * `U^Urine`, linked susceptibilities to a colony count or a guessed organism, removed the findings that a later message
+ * merely left out, and missed corrections in ADT and MDM messages.
  */
 import { HL7_REPLACED_URL, isFromMessage, isOriginal, originalBytes } from '../codes/hl7-names.ts';
 import { parseTimeZone } from '../datatypes/time-zone.ts';
@@ -21,7 +21,7 @@ import { isUtf8, peekHeader } from './segments.ts';
 export interface Reconversion {
   /** The members to change in each misconverted result. A result whose value has changed since is left alone. */
   readonly changes: ReadonlyMap<Resource, JsonObject>;
-  /** The next version of each finding that was wrongly removed, and of a report that lost its file with it. */
+  /** The next version of each result that was wrongly removed or missed a correction, and of a report that lost a file. */
   readonly restored: ReadonlyMap<Resource, Resource>;
 }
 
@@ -30,13 +30,17 @@ export interface Reconversion {
  * @param earlier their other versions, oldest first
  */
 export function reconvert(resources: readonly Resource[], earlier: readonly Resource[]): Reconversion {
-  const converted = convertAgain(resources.filter(isOriginal));
+  const originals = resources.filter(isOriginal);
+  const converted = convertAgain(originals);
   const stored = byKey(resources);
   const history = Map.groupBy(earlier, keyOf);
   const reports = resources.filter(({ resourceType }) => resourceType === 'DiagnosticReport');
   return {
     changes: findMisconverted(stored, converted),
-    restored: new Map(reports.flatMap((report) => findRemoved(report, stored, converted, history))),
+    restored: new Map([
+      ...reports.flatMap((report) => findRemoved(report, stored, converted, history)),
+      ...findUncorrected(originals, stored, converted, history),
+    ]),
   };
 }
 
@@ -68,6 +72,24 @@ function findRemoved(
   );
   const presentedForm = [...files, ...objectsOf(report['presentedForm'])];
   return files.length === 0 ? findings : [[report, { ...report, presentedForm }], ...findings];
+}
+
+/** Finds the results that are still as they were before an ADT or MDM message corrected them. */
+function findUncorrected(
+  originals: readonly Resource[],
+  stored: ByKey,
+  converted: ByKey,
+  history: ReadonlyMap<string, readonly Resource[]>,
+): [Resource, Resource][] {
+  const others = originals.filter(({ description }) => !/^(?:ADT|MDM) /.test(String(description)));
+  if (others.length === originals.length) return [];
+  return [...convertAgain(others)].flatMap(([key, first]): [Resource, Resource][] => {
+    const result = stored.get(key);
+    const today = converted.get(key);
+    if (first.resourceType !== 'Observation' || !result || !today || !saysTheSame(result, first)) return [];
+    const wasApplied = [result, ...(history.get(key) ?? [])].some((one) => saysTheSame(one, today));
+    return wasApplied ? [] : [[result, compact({ ...today, meta: nextMeta(result) })]];
+  });
 }
 
 const isMarkedReplaced = ({ extension }: Resource): boolean => at(extension, 'url') === HL7_REPLACED_URL;

@@ -12,6 +12,7 @@ import {
   JUDGED_KEYWORD,
   KEY_INFORMATION_KEYWORDS,
   keyInformationSectionFor,
+  keywordsOf,
   loadHl7,
   needsLateReview,
   objectsOf,
@@ -57,7 +58,7 @@ export interface Migration {
   readonly patients: number;
   /** The number of results and reports that were added to the inbox. */
   readonly listed: number;
-  /** How many of those got another specimen or organism, or were restored. */
+  /** How many of those got another specimen, organism or value, or were restored. */
   readonly corrected: number;
   /** The charts that could not be checked in full, each with the code of its error. Repeat the call for them. */
   readonly unchecked: readonly { readonly patient: Uint8Array; readonly code: string }[];
@@ -239,9 +240,10 @@ const wasEdited = ({ versions }: Entry, changes: JsonObject): boolean =>
 function repair({ current, resource }: Entry, next?: Resource): Restatement {
   const changed = next && utf8(JSON.stringify(withExactDecimals(next)));
   const { category, period: month } = current.hit.compartment;
+  const outdated = new Set(next && keywordsOf(resource, { category, month }));
   const stored = current.keywords
     .map(({ keyword }) => keyword)
-    .filter((one) => !/^(?:flag|alert):/.test(one));
+    .filter((one) => !/^(?:flag|alert):/.test(one) && !outdated.has(one));
   const bytes = changed ?? current.resource;
   const { keywords } = resourceRecord(next ?? resource, { bytes, category, month, keywords: stored });
   return {

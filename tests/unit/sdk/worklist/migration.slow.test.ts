@@ -13,6 +13,8 @@ import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient, releasedSdk, type InstalledRelease } from '../../../support/released-programs.ts';
+import { filed } from '../../servers/hl7/filed-chart.ts';
+import { adt, obr, obx, pid, potassium } from '../../servers/hl7/messages.ts';
 import { hl7Time, openHospital } from '../support/hospital.ts';
 import { changed, report, result, type Fact } from './result-routes.ts';
 import { ago, blankDevice } from './support.ts';
@@ -214,14 +216,14 @@ const CARCINOMA = 'TX|DX^Diagnosis|A|Invasive ductal carcinoma.||||||F';
 const BENIGN = 'TX|DX^Diagnosis|B|Benign breast tissue.||||||F';
 
 /** Has 0.10.0 import one more message about the same biopsy. */
-async function importBiopsy(world: World, hour: number, result: string): Promise<void> {
+async function importBiopsy(world: World, hour: number, answer: string): Promise<void> {
   const collected = new Date(world.network.genesis.timeMs - 2 * DAY_MS).toISOString().slice(0, 10);
   const day = hl7Time(collected);
   const text = [
     `MSH|^~\\&|LAB|EAST|||${day}${hour}00+0100||ORU^R01|M${hour}|P|2.5.1`,
     'PID|1||77^^^EAST^MR||Example^pat||19410302',
     `OBR|1||H1|H^Histology|||${day}0800${'|'.repeat(18)}F`,
-    `OBX|1|${result}`,
+    `OBX|1|${answer}`,
   ].join('\r');
   const [released, { sdk }] = [await releasedClient('0.10.0', world, 'partner'), await releasedSdk('0.10.0')];
   await released.chart({ patient: world.patient }).import(sdk.blobSource(new File([text], `${hour}.hl7`)));
@@ -299,6 +301,33 @@ it.each(['corrected', 'erased', 'edited', 'struck', 'withheld'] as const)(
     expect((await findingsIn(gp.chart({ patient }))).includes(invasive)).toBe(fate === 'withheld');
   },
 );
+
+it.each([
+  ['applies a correction that the feed missed in an ADT message', undefined],
+  ['prefers a doctor’s correction to one that the feed missed', 4.3],
+])('%s', async (_, typed) => {
+  using world = await openPractice();
+  const { patient } = world;
+  // The feed converted the second message without the first one's report.
+  const correction = adt(10, 'A08', pid(), obr(), obx({ 5: '4.6', 11: 'C' }));
+  const resources = [filed(potassium(9, 'F', '4.1')), filed(correction)]
+    .flatMap((chart) => [...chart.resources.values()])
+    .filter(({ resourceType }) => resourceType !== 'Patient');
+  const { sdk } = await releasedSdk('0.10.0');
+  const released = await releasedClient('0.10.0', world, 'partner');
+  await released.records.upload({ patient, records: resources.map((one) => sdk.resourceRecord(one)) });
+  const [entry] = (await released.chart({ patient }).search({ type: 'Observation' })).entries;
+  if (typed)
+    await released
+      .chart({ patient })
+      .update(entry!, { ...entry!.resource!, valueQuantity: { value: typed } });
+
+  const gp = await world.fresh('gp');
+  await gp.worklist.migrateResults(EVERYTHING);
+  const { entries } = await gp.chart({ patient }).search({ text: 'potassium', type: 'Observation' });
+  expect(entries.map(({ resource }) => at(resource, 'valueQuantity', 'value'))).toEqual([typed ?? 4.6]);
+  expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 0 });
+});
 
 it('brings a blood group that 0.10.0 stored as "Grp" to the first screen', async () => {
   using world = await openPractice();
