@@ -5,6 +5,7 @@
  */
 import { HL7_REPLACED_URL, isFromMessage, isOriginal, originalBytes } from '../codes/hl7-names.ts';
 import { parseTimeZone } from '../datatypes/time-zone.ts';
+import { withExactDecimals } from '../fhir/exact-decimals.ts';
 import { reportsGrowth } from '../laboratory/microbiology.ts';
 import { createRecordContext } from '../meaning/record-context.ts';
 import { identifyTest } from '../meaning/test-identity.ts';
@@ -14,14 +15,15 @@ import { ChartDraft, Hl7Conflict, isEqual, keyOf } from './chart-draft.ts';
 import { compact } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { parseMessage } from './message.ts';
-import { isWithdrawn } from './revision.ts';
+import { mayRestrict } from './restrictions.ts';
+import { isWithdrawn, revisionOf } from './revision.ts';
 import { isUtf8, peekHeader } from './segments.ts';
 
 /** Today's reading of a chart's HL7 results, where it differs from the stored one. */
 export interface Reconversion {
   /** The members to change in each misconverted result. A result whose value has changed since is left alone. */
   readonly changes: ReadonlyMap<Resource, JsonObject>;
-  /** The next version of each result that was wrongly removed or missed a correction, and of a report that lost a file. */
+  /** The next version of each result that was wrongly removed or missed a correction, and of its report if that changes too. */
   readonly restored: ReadonlyMap<Resource, Resource>;
 }
 
@@ -34,62 +36,138 @@ export function reconvert(resources: readonly Resource[], earlier: readonly Reso
   const converted = convertAgain(originals);
   const stored = byKey(resources);
   const history = Map.groupBy(earlier, keyOf);
-  const reports = resources.filter(({ resourceType }) => resourceType === 'DiagnosticReport');
+  const only = (keep: (original: Resource) => boolean): ByKey =>
+    originals.every(keep) ? converted : convertAgain(originals.filter(keep));
+  const chart = {
+    stored,
+    history,
+    converted,
+    trusted: only(isTrusted),
+    uncorrected: only((one) => !isIncidental(one)),
+  };
+  const reports = resources.filter(
+    ({ resourceType, status }) => resourceType === 'DiagnosticReport' && !isWithdrawn(status),
+  );
   return {
     changes: findMisconverted(stored, converted),
-    restored: new Map([
-      ...reports.flatMap((report) => findRemoved(report, stored, converted, history)),
-      ...findUncorrected(originals, stored, converted, history),
-    ]),
+    restored: new Map(reports.flatMap((report) => restoreReport(report, chart))),
   };
 }
 
 type ByKey = ReadonlyMap<string, Resource>;
 
+/** A chart as it is stored, and as today's code converts its originals. */
+interface Readings {
+  readonly stored: ByKey;
+  /** The earlier versions, oldest first. */
+  readonly history: ReadonlyMap<string, readonly Resource[]>;
+  readonly converted: ByKey;
+  /** Converted from the originals that pass `isTrusted`. */
+  readonly trusted: ByKey;
+  /** Converted without the ADT and MDM messages. */
+  readonly uncorrected: ByKey;
+}
+
 const byKey = (resources: readonly Resource[]): ByKey => new Map(resources.map((one) => [keyOf(one), one]));
 
-/** Restores nothing unless the originals explain the rest of the report, because a missing one may have corrected it. */
-function findRemoved(
-  report: Resource,
-  stored: ByKey,
-  converted: ByKey,
-  history: ReadonlyMap<string, readonly Resource[]>,
-): [Resource, Resource][] {
-  if (isWithdrawn(report['status'])) return [];
-  const findings: [Resource, Resource][] = [];
-  for (const key of objectsOf(report['result']).map(({ reference }) => String(reference))) {
+const isIncidental = ({ description }: Resource): boolean => /^(?:ADT|MDM) /.test(String(description));
+
+/** A withdrawn message may be another patient's. A restricted one has not restricted the results that it failed to correct. */
+const isTrusted = (original: Resource): boolean =>
+  !isWithdrawn(original['status']) && !(isIncidental(original) && mayRestrict(original));
+
+const resultKeys = ({ result }: Resource): string[] =>
+  objectsOf(result).map(({ reference }) => String(reference));
+
+const entryIn = (report: Resource | undefined, key: string): JsonObject | undefined =>
+  objectsOf(report?.['result']).find(({ reference }) => reference === key);
+
+const filesIn = (report: Resource | undefined, key: string): JsonObject[] =>
+  objectsOf(report?.['presentedForm']).filter(({ id }) => `Observation/${textOf(id)}`.startsWith(key));
+
+const isSameRevision = (a: JsonObject | undefined, b: JsonObject | undefined): boolean =>
+  isEqual(revisionOf(a), revisionOf(b));
+
+/** The next versions of a report and of its results. A corrected result's revision keeps a resent report from undoing it. */
+function restoreReport(report: Resource, chart: Readings): [Resource, Resource][] {
+  const today = chart.converted.get(keyOf(report));
+  const isSure = (key: string): boolean => isEqual(chart.trusted.get(key), chart.converted.get(key));
+  const removed = findRemoved(report, chart).filter(isSure);
+  const corrected = resultKeys(report).filter((key) => isUncorrected(report, key, chart) && isSure(key));
+  const results = [...removed, ...corrected].flatMap((key): [Resource, Resource][] => {
+    const result = chart.stored.get(key);
+    const next = chart.converted.get(key);
+    if (!result || !next) return [];
+    // The writer's settings may have decided the category and the time.
+    const { category, effectiveDateTime } = result;
+    return [[result, compact({ ...next, category, effectiveDateTime, meta: nextMeta(result) })]];
+  });
+  const files = removed.flatMap((key) => filesIn(today, key));
+  if (files.length === 0 && corrected.length === 0) return results;
+  const result = resultKeys(report).map((key) => entryIn(corrected.includes(key) ? today : report, key));
+  const presentedForm = [...files, ...objectsOf(report['presentedForm'])];
+  return [[report, compact({ ...report, result, presentedForm })], ...results];
+}
+
+/** Finds nothing unless the originals explain the rest of the report, because a missing one may have corrected it. */
+function findRemoved(report: Resource, chart: Readings): string[] {
+  const { stored, converted, history } = chart;
+  if (!isSameRevision(report, converted.get(keyOf(report)))) return [];
+  const removed: string[] = [];
+  for (const key of resultKeys(report)) {
     const result = stored.get(key);
     const today = converted.get(key);
     if (result === undefined || today === undefined) return [];
     if (saysTheSame(result, today)) continue;
     const earlier = history.get(key) ?? [];
     if (!wasLeftOut(result, earlier)) return [];
-    const wasEdited = !saysTheSame(earlier.findLast((one) => !isMarkedReplaced(one)) ?? today, today);
-    if (!wasEdited) findings.push([result, compact({ ...today, meta: nextMeta(result) })]);
+    const versions = earlier.filter((one) => !isMarkedReplaced(one));
+    if (!wasEdited(versions, today) && !wasFileDeleted(report, key, chart)) removed.push(key);
   }
-  const files = objectsOf(converted.get(keyOf(report))?.['presentedForm']).filter(({ id }) =>
-    findings.some(([removed]) => textOf(id)?.startsWith(String(removed['id']))),
-  );
-  const presentedForm = [...files, ...objectsOf(report['presentedForm'])];
-  return files.length === 0 ? findings : [[report, { ...report, presentedForm }], ...findings];
+  return removed;
 }
 
-/** Finds the results that are still as they were before an ADT or MDM message corrected them. */
-function findUncorrected(
-  originals: readonly Resource[],
-  stored: ByKey,
-  converted: ByKey,
-  history: ReadonlyMap<string, readonly Resource[]>,
-): [Resource, Resource][] {
-  const others = originals.filter(({ description }) => !/^(?:ADT|MDM) /.test(String(description)));
-  if (others.length === originals.length) return [];
-  return [...convertAgain(others)].flatMap(([key, first]): [Resource, Resource][] => {
-    const result = stored.get(key);
-    const today = converted.get(key);
-    if (first.resourceType !== 'Observation' || !result || !today || !saysTheSame(result, first)) return [];
-    const wasApplied = [result, ...(history.get(key) ?? [])].some((one) => saysTheSame(one, today));
-    return wasApplied ? [] : [[result, compact({ ...today, meta: nextMeta(result) })]];
-  });
+/** Whether a version of the report had this revision of a result without its files. */
+function wasFileDeleted(report: Resource, key: string, { converted, history }: Readings): boolean {
+  const today = converted.get(keyOf(report));
+  return (history.get(keyOf(report)) ?? []).some(
+    (one) =>
+      isSameRevision(entryIn(one, key), entryIn(today, key)) &&
+      filesIn(one, key).length < filesIn(today, key).length,
+  );
+}
+
+/** Whether a result is still as it was before an ADT or MDM message corrected it. */
+function isUncorrected(
+  report: Resource,
+  key: string,
+  { stored, history, converted, uncorrected }: Readings,
+): boolean {
+  const result = stored.get(key);
+  const first = uncorrected.get(key);
+  const today = converted.get(key);
+  if (!result || !first || !today || isWithdrawn(result['status'])) return false;
+  const versions = [...(history.get(key) ?? []), result];
+  return (
+    // Another revision comes from a message whose original is missing.
+    isSameRevision(entryIn(report, key), entryIn(uncorrected.get(keyOf(report)), key)) &&
+    !wasEdited(versions, first) &&
+    !versions.some((one) => saysTheSame(one, today))
+  );
+}
+
+/** Whether the last version differs from what was sent in its value, or in a member that an earlier version had as sent. */
+function wasEdited(versions: readonly Resource[], sent: Resource): boolean {
+  const last = versions.at(-1);
+  if (last === undefined) return false;
+  const isAsSent = (one: Resource, name: string): boolean =>
+    isEqual((withExactDecimals(one) as Resource)[name], sent[name]);
+  return (
+    !saysTheSame(last, sent) ||
+    Object.keys({ ...last, ...sent }).some(
+      (name) => name !== 'meta' && !isAsSent(last, name) && versions.some((one) => isAsSent(one, name)),
+    )
+  );
 }
 
 const isMarkedReplaced = ({ extension }: Resource): boolean => at(extension, 'url') === HL7_REPLACED_URL;
@@ -144,16 +222,18 @@ function convertAgain(originals: readonly Resource[]): Map<string, Resource> {
   const dateOf = ({ date }: Resource): number => Date.parse(textOf(date) ?? '') || 0;
   for (const original of originals.toSorted((a, b) => dateOf(a) - dateOf(b))) {
     const bytes = originalBytes(original);
-    // The writer's settings are not stored, but the time of collection shows its zone.
-    const collected = textOf(at(original, 'context', 'period', 'start')) ?? '';
+    // The writer's settings are not stored, but the time of collection or of the message shows its zone.
+    const time = textOf(at(original, 'context', 'period', 'start') ?? original['date']) ?? '';
     const settings = {
-      zone: parseTimeZone(/T.*([+-]\d\d:\d\d)$/.exec(collected)?.[1] ?? 'Z'),
+      zone: parseTimeZone(/T.*([+-]\d\d:\d\d)$/.exec(time)?.[1] ?? 'Z'),
       processingId: peekHeader(bytes)?.at(11),
       charset: isUtf8(bytes) ? 'utf-8' : undefined,
     };
     const draft = new ChartDraft(String(at(original, 'subject', 'reference')), chart);
+    // Staff confirmed a stored result's conflicts, but nobody was asked about a correction that the feed missed.
+    const overruled = !isIncidental(original) || ['death-contradicted'];
     try {
-      for (const message of parseMessage(bytes, settings)) applyMessage(draft, message, true);
+      for (const message of parseMessage(bytes, settings)) applyMessage(draft, message, overruled);
     } catch (error) {
       if (error instanceof Hl7Error || error instanceof Hl7Conflict) continue;
       throw error;
