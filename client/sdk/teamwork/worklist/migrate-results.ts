@@ -29,7 +29,7 @@ import { throwUnreachable } from '../../network/transport/on-demand.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
 import type { Restatement } from '../../records/store/records.ts';
-import { originalOf } from '../../records/store/refiled.ts';
+import { entryIdOf, originalOf } from '../../records/store/refiled.ts';
 import { resourceRecord } from '../../records/store/resource-record.ts';
 import {
   correctionChains,
@@ -156,7 +156,14 @@ async function reconvertMessages(opened: readonly OpenedRecord[]) {
   const { reconvert } = await loadHl7().catch(throwUnreachable);
   const current = new Set(currentRecords(opened));
   const earlier = opened.filter((one) => !current.has(one)).toSorted((a, b) => oldestFirst(a.hit, b.hit));
-  return reconvert(resourcesOf([...current]), resourcesOf(earlier));
+  // An original must not bring back an erased version, and one that cannot be opened may have been a correction.
+  const ids = new Set(opened.flatMap(({ hit }) => [idOf(hit), entryIdOf(hit)]));
+  const broken = new Set(
+    correctionChains(opened.map(({ hit }) => hit))
+      .filter((chain) => chain.some(({ previous }) => previous !== null && !ids.has(toHex(previous))))
+      .flat(),
+  );
+  return reconvert(resourcesOf([...current].filter(({ hit }) => !broken.has(hit))), resourcesOf(earlier));
 }
 
 /** Whether the first screen misses a blood group or an antibody, because its writer did not know its name. */

@@ -266,6 +266,38 @@ it('restores a PDF that 0.10.0 removed for a second one', async () => {
   expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 0 });
 });
 
+it.each(['erased', 'withheld'] as const)(
+  'shows a colleague no PDF that was %s after its removal',
+  async (fate) => {
+    using world = await World.open(7);
+    await world.enrol();
+    const { patient } = world;
+    await world.claim();
+    await importBiopsy(world, 10, `ED|R^Report||${pdf('left')}||||||F`);
+    const released = await releasedClient('0.10.0', world, 'pat');
+    const [first] = (await released.chart({ patient }).search({ type: 'Observation' })).entries;
+    const [firstReport] = (await released.chart({ patient }).search({ type: 'DiagnosticReport' })).entries;
+    await importBiopsy(world, 12, `ED|R^Report|1|${pdf('right')}||||||F`);
+    const gp = await world.fresh('gp');
+    const chart = gp.chart({ patient });
+    if (fate === 'erased') await released.erasure.erase(patient, [first!.id, firstReport!.id]);
+    else {
+      const { entries } = await chart.search({ type: 'Observation' });
+      await chart.withhold(entries.find(({ resource }) => resource!['id'] === first!.resource!['id'])!);
+    }
+    const terms = {
+      categories: ['laboratory', 'procedure', 'other'],
+      expiresAtMs: world.now + DAY_MS,
+    } as const;
+    const { grant } = await chart.share({ ...terms, delegate: await world.id('bob') });
+
+    expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ unchecked: [] });
+    const shared = await (await world.fresh('bob')).chart({ grant }).search({ type: 'DiagnosticReport' });
+    const files = shared.entries.flatMap(({ resource }) => objectsOf(resource!['presentedForm']));
+    expect(files.map(({ data }) => atob(String(data))).join()).not.toContain('left');
+  },
+);
+
 it.each(['corrected', 'erased', 'edited', 'struck', 'withheld'] as const)(
   'shows a colleague no removed diagnosis that was %s',
   async (fate) => {
