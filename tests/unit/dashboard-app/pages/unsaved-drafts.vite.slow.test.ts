@@ -427,6 +427,18 @@ it('keeps the time of a set of readings for a value that is typed while they are
   expect(['pulse', 'temperature', 'when'].map(valueOf)).toEqual(['', '38.4', when]);
 });
 
+it('keeps the current time that was chosen for an old note while the doctor goes on writing', async () => {
+  worker.answer('doctor.addNote', SAVED);
+  await leave('note', { 'note-text': NOTE });
+  vi.advanceTimersByTime(20 * HOUR_MS);
+  await openForm('note');
+  await press(/^Use the current time/);
+  vi.advanceTimersByTime(HOUR_MS);
+  await type({ 'note-text': `${NOTE} Review in a week.` });
+  await submit();
+  expect(worker.inputs('doctor.addNote').map(({ time }) => time)).toEqual([undefined]);
+});
+
 it('gives a document no default date once its title is old', async () => {
   await leave('document', { title: 'Discharge letter' });
   vi.advanceTimersByTime(20 * HOUR_MS);
