@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { decode, encode, equalBytes, fromBase64Url, sha256, toHex, utf8 } from '#crypto';
 import { readAuditCount } from '#consensus/ledger';
 import { ADVICE_BOX_BYTES_MAX, ADVICE_LENGTH_MAX, ADVICE_NOTES_MAX } from '#node/api';
-import { API_PREFIX, type PhrClient } from '#client/sdk';
+import { API_PREFIX, emptyProfile, type PhrClient } from '#client/sdk';
 import { ConsultRelay, ServiceError } from '#node/services';
 import { openLedgerStore, type LedgerStore } from '#storage';
 import { consultHandlers } from '../../../dashboard/api/consult-handlers.ts';
@@ -14,6 +14,7 @@ import { CONSULT_RETENTION_MS } from '../../../node/services/consult-store.ts';
 import { failureCode, NOVEMBER, openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
 import { refusalResponse } from '../sdk/support/fake-responses.ts';
 import { eraseAccount } from '../sdk/support/erasure.ts';
+import { administratorsAt } from '../sdk/support/region.ts';
 
 const DAY_MS = 86_400_000;
 const CANARY = 'pheochromocytoma-canary';
@@ -265,5 +266,33 @@ describe('notes under a grant', () => {
     sweep('person.erase');
     expect([await alice.advice.threads(), await bob.advice.threads()]).toEqual([[], []]);
     expect(isOnDisk(piece)).toBe(false);
+  });
+
+  it('the replies to a patient stay at her former institution when she moves', async () => {
+    const { network } = clinic;
+    const mover = at(0, await registerAndApprove(network, 'mona', 'patient'));
+    const terms = {
+      patient: mover.keys.id,
+      categories: ['vital-signs'],
+      months: [NOVEMBER],
+      delegate: bob.keys.id,
+    };
+    const { grant: hers } = await mover.sharing.grant({
+      ...terms,
+      expiresAtMs: network.timeMs + 30 * DAY_MS,
+    });
+    await bob.advice.send({ grant: hers, text: 'Before.' });
+    expect(await textsOf(mover, hers)).toEqual(['Before.']);
+    await mover.people.move({
+      home: network.nodes[1]!.id,
+      profile: { ...emptyProfile, given: 'Mona', family: 'Lind' },
+    });
+    network.timeMs += 4 * DAY_MS;
+    network.commit([]);
+    await administratorsAt(network, 1)[0]!.people.receive(mover.keys.id);
+    const moved = at(1, mover);
+    expect(await textsOf(moved, hers)).toEqual([]);
+    await bob.advice.send({ grant: hers, text: 'After.' });
+    expect(await textsOf(moved, hers)).toEqual(['After.']);
   });
 });

@@ -29,6 +29,8 @@ describe('printing a page', () => {
     ['somebody with an invalid id', '/doctor/patients/maria'],
     ['a longer id', `/doctor/patients/${PATIENT}00`],
     ['one’s own record', `/patient/records/${RECORD}`],
+    ['a share, whose printed sheet says so', `/doctor/shared/${PATIENT}`],
+    ['an entry of a share', `/doctor/shared/${PATIENT}/records/${RECORD}`],
     ['the network', '/network'],
   ])('is not audited when the page shows %s', (_, path) => {
     expect(printedRecord(path)).toBeUndefined();

@@ -2,8 +2,11 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
+import { readNotices } from '#consensus/ledger';
 import { emptyProfile } from '#client/sdk';
 import { outcomeOf, World } from '../../../sim/lifetimes/world.ts';
+import { hour, message, msh, obr, obx, pid } from '../../servers/hl7/messages.ts';
+import { plantedWords } from '../../sdk/support/planted-words.ts';
 import { callsIn } from './as-person.ts';
 
 let world: World;
@@ -369,4 +372,85 @@ it('team.fill.text, team.form.name.hint, team.refer.shorter.text, contact.answer
   soft(await readers('bob')).toBe('bob');
   world.wait(33);
   soft(await readers('bob')).toBe('');
+});
+
+it('ties.erase.kept.original', async () => {
+  await withAccount();
+  const person = pid('pat', { 5: 'Example^pat', 7: '19610412' });
+  const text = message(msh({ 7: `${hour(9)}+0000` }), person, obr(), obx({ 3: 'Y^zqpanel' }), obx());
+  await as('pat', 'patient.importFile', { patient: '', file: new File([text], 'results.hl7') });
+  const { entries } = await (await world.as('pat')).chart().search({ type: 'Observation' });
+  const panel = entries.find(({ resource }) => JSON.stringify(resource).includes('zqpanel'));
+  const erased = await as('pat', 'patient.eraseEntry', { patient: '', record: toHex(panel.id) });
+  soft([erased.erased, erased.kept]).toEqual([expect.arrayContaining(['version']), ['original']]);
+
+  const chart = (await world.fresh('alice')).chart({ patient: world.patient });
+  soft((await chart.search({ type: 'Observation' })).entries).toHaveLength(1);
+  const [report] = (await chart.search({ type: 'DiagnosticReport' })).entries;
+  const page = await as('alice', 'record.recordView', { patient, record: toHex(report.id) });
+  soft(JSON.stringify(page)).not.toContain('zqpanel');
+  const original = page.behind.find(({ read }) => read.type === 'DocumentReference');
+  soft(await whoSees('zqpanel', 'alice', 'record.recordView', { patient, record: original.id })).toBe(
+    'alice',
+  );
+});
+
+it('public.about.habit.text', async () => {
+  await withAccount();
+  await world.write('pat', 'urgent', 'zqpulse');
+  await readers('alice');
+  await as('pat', 'alerts.setEmails', { patient: '', isOn: true });
+  await world.write('alice', 'condition', 'zqgout');
+  const mailed = await world.write('pat', 'urgent', 'zqagain');
+  const { chain, blocks } = world.network;
+  soft(plantedWords([...chain.map(({ block }) => block), ...blocks.values()])).toEqual([]);
+
+  // Institution 3 has nothing to do with her.
+  const { entries } = await world.administrator(3).chain.events({ limit: 50 });
+  const seen = entries
+    .filter((event) => event.patient && toHex(event.patient) === patient)
+    .map(({ kind, code, sender }) => [kind, code, toHex(sender)]);
+  const alice = await idOf('alice');
+  soft(seen).toContainEqual(['record.anchor', null, alice]);
+  soft(seen).toContainEqual(['access.report', 'open', alice]);
+  const { open } = readNotices((key) => world.network.state.get(key), world.patient);
+  soft(open.map(({ record }) => record)).toEqual([mailed.recordId]);
+});
+
+it('team.refer.done.text', async () => {
+  await withAccount();
+  const [ward, casualty] = [await teamOf('ward'), await teamOf('casualty')];
+  const refer = (name: string, team: string) =>
+    as(name, 'team.writeReferral', {
+      patient,
+      team,
+      kind: 'full',
+      isUrgent: false,
+      letter: 'Chest pain',
+      submission: crypto.randomUUID(),
+      nowMs: world.now,
+    });
+  const listers = () => whoSees('"kind":"referral"', 'alice chief nurse bob', 'alerts.getWorklist');
+  const decline = () => as('bob', 'team.declineReferral', { patient, team: casualty, reason: 'No beds' });
+  await refer('alice', ward);
+  world.wait(30);
+  soft(await listers()).toBe('chief nurse');
+  await as('nurse', 'team.acceptReferral', { patient, team: ward });
+  soft(await listers()).toBe('');
+
+  await refer('chief', casualty);
+  soft(await listers()).toBe('bob');
+  await decline();
+  soft(await listers()).toBe('alice chief');
+
+  // A ward that refers a patient as it discharges her does not hear of the answer.
+  await refer('chief', casualty);
+  await as('chief', 'team.discharge', { patient, team: ward });
+  await decline();
+  soft(await listers()).toBe('alice');
+
+  await refer('alice', casualty);
+  soft(await listers()).toBe('bob');
+  world.wait(93);
+  soft(await listers()).toBe('alice');
 });

@@ -128,6 +128,21 @@ describe('a passphrase hardened by other institutions', () => {
     expect(openedBy(door)).toBeGreaterThan(0);
   });
 
+  it('sends the node neither the account name nor the name of a passkey', async () => {
+    const { account } = client();
+    sent.length = 0;
+    await account.addPassphrase({ name: 'zqaccount', passphrase: MINE.passphrase });
+    await account.addPasskey({ prf: new Uint8Array(32).fill(7), label: 'zqphone' });
+    const labels = sent.flatMap(({ path, body }) => (path === '/wraps' ? JSON.parse(body).label : []));
+    expect(labels).toHaveLength(2);
+    const decoded = labels.map((label) => Buffer.from(label, 'base64url').toString('latin1'));
+    expect([...sent.map(({ body }) => body), ...decoded].join()).not.toMatch(/zqaccount|zqphone/);
+    // Control: the owner reads both names.
+    const wraps = (await account.wraps()).filter(({ label }) => label.startsWith('zq'));
+    expect(wraps).toHaveLength(2);
+    for (const { lookup } of wraps) await account.removeWrap(lookup);
+  });
+
   it('opens the account on a known device without the other institutions, until the passphrase is removed', async () => {
     const unlock = {
       kind: 'passphrase',
