@@ -10,7 +10,7 @@ import { rowKeywordOf } from './unread-columns.ts';
 import { at, objectsOf, textOf, type Resource } from '../resource.ts';
 import type { StoredForm } from '../identity/origin.ts';
 
-/** An Observation that was made from a table's row. @internal */
+/** An Observation that was made from a table's row. */
 export interface RowReading {
   /** Equal for two readings that differ at most in their range, flags, status or notes. */
   readonly statement: string;
@@ -22,7 +22,7 @@ export interface RowReading {
   readonly value: string;
 }
 
-/** A likeness of a reading, with the category and month in which such a reading would be stored. @internal */
+/** A likeness of a reading, with the category and month in which such a reading would be stored. */
 export interface RowTrace extends Pick<StoredForm, 'category' | 'month'> {
   readonly text: string;
   /** Set if two different readings often share this likeness. */
@@ -43,7 +43,6 @@ function valuesIn(cell: string): string[] {
 
 const stemOf = (name = ''): string => name.toLowerCase().replace(/ [([].*/, '');
 
-/** @internal */
 export function rowReadingOf(resource: Resource | undefined): RowReading | undefined {
   const time = textOf(resource?.['effectiveDateTime']);
   if (resource?.resourceType !== 'Observation' || !rowKeywordOf(resource) || !time) return undefined;
@@ -69,7 +68,7 @@ const traceOf = ({ category, test, time, value }: RowReading, isWeak: boolean): 
   isWeak,
 });
 
-/** A reading's own trace. A vital sign with a time has a second, in case its column was taken for another measure. @internal */
+/** A reading's own trace. A vital sign with a time has a second, in case its column was taken for another measure. */
 export const ownTraces = (reading: RowReading): [RowTrace, ...RowTrace[]] => [
   traceOf(reading, false),
   ...(reading.category === 'vital-signs' && reading.time.includes('T')
@@ -80,7 +79,6 @@ export const ownTraces = (reading: RowReading): [RowTrace, ...RowTrace[]] => [
 /**
  * The traces that other readings of a reading's row would have.
  * @param cells the cell of its value, and those that were not read
- * @internal
  */
 export function possibleTraces(reading: RowReading, cells: readonly string[]): RowTrace[] {
   const written = cells.flatMap(valuesIn);
