@@ -10,13 +10,14 @@ import {
   type PersonKeys,
 } from '#crypto';
 import {
+  readFormerKeys,
   readRecoverable,
   readRecovery,
   readRecoverySharing,
+  STATE,
   stateKeys,
-  type EmergencyShareBody,
 } from '#consensus/ledger';
-import { ClientError, errorFor } from '#node/api';
+import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { storeDeposit } from '../../keys/threshold/store-deposit.ts';
@@ -28,23 +29,83 @@ import {
 import { askCurrentHolders } from '../../keys/threshold/collect-shares.ts';
 import { keysUnderId } from '../../network/vault/former-keys.ts';
 import { readHolders } from '../../keys/threshold/read-holders.ts';
+import type { Submitted } from '../../network/ledger/submission.ts';
+import type { PhrClient } from '../phr-client.ts';
+import { findKeyChange } from './key-change-state.ts';
 
 /** The first byte of the shared secret: whether the root is bare or wrapped under its owner's passphrase. */
 const ROOT_ENCODING = { bare: 0, wrapped: 1 } as const;
 
-/** Splits this person's root among the institutions, and returns the body of the deposit transaction. */
-export async function createRecoveryDeposit(
+interface DepositInit {
+  readonly passphrase: string | null;
+  readonly threshold?: number;
+}
+
+/** See `Recoveries.deposit`. */
+export async function replaceDeposit(
   connection: Connection,
-  init: { readonly passphrase: string | null; readonly threshold?: number },
+  client: PhrClient,
+  init: DepositInit,
   options: CallOptions,
-): Promise<EmergencyShareBody> {
+): Promise<Submitted> {
+  // The earlier deposit may hold the only key to a record that is still locked.
+  if (
+    (await formerDepositThreshold(connection, options)) !== undefined &&
+    (await findKeyChange(client, options))?.isOwnRecordLocked
+  )
+    throw errorFor('record-sealed');
+  return await depositRoot(connection, init, options);
+}
+
+/** Replaces a deposit of a former root with one of the present root. */
+export async function renewDeposit(
+  connection: Connection,
+  passphrase: string | null,
+  options: CallOptions,
+): Promise<void> {
+  const threshold = await formerDepositThreshold(connection, options);
+  if (threshold === undefined) return;
+  await depositRoot(connection, { passphrase, threshold }, options)
+    .catch(async (error: unknown) => {
+      // The members have changed, and the old deposit has not been re-shared yet.
+      if (!isLedgerRefusal(error, 'threshold-wrong')) throw error;
+      await depositRoot(connection, { passphrase }, options);
+    })
+    .catch((error: unknown) => {
+      // The ledger refuses a deposit from a person who has joined a team. In that case the old deposit is
+      // withdrawn.
+      if (!isLedgerRefusal(error, 'has-recovery-deposit')) throw error;
+    });
+}
+
+/** The threshold of the caller's deposit, if it holds a former root. */
+async function formerDepositThreshold(
+  { keys, state }: Connection,
+  options: CallOptions,
+): Promise<number | undefined> {
+  const { get } = await state.read(
+    [stateKeys.recoverySharing(keys.id), stateKeys.keyHistory(keys.id)],
+    options,
+  );
+  const deposit = STATE.recoverySharing.read(get, keys.id);
+  const changedHeight = readFormerKeys(get, keys.id).at(-1)?.untilHeight ?? 0;
+  return deposit?.endedHeight === null && deposit.height <= changedHeight ? deposit.threshold : undefined;
+}
+
+/** Splits this person's root among the institutions. */
+async function depositRoot(
+  connection: Connection,
+  init: DepositInit,
+  options: CallOptions,
+): Promise<Submitted> {
   const { keys } = connection;
   const { passphrase, ...rest } = init;
   const bytes =
     passphrase === null
       ? concatBytes(Uint8Array.of(ROOT_ENCODING.bare), keys.root)
       : concatBytes(Uint8Array.of(ROOT_ENCODING.wrapped), await wrapRoot({ root: keys.root, passphrase }));
-  return await storeDeposit(connection, { ...rest, patient: keys.id, secret: { bytes } }, options);
+  const body = await storeDeposit(connection, { ...rest, patient: keys.id, secret: { bytes } }, options);
+  return await connection.submission.submit('recovery.share', body, options);
 }
 
 /**
