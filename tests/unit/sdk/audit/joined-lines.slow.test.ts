@@ -7,6 +7,8 @@ import { ClientError } from '#client/sdk';
 import { AccessReports } from '../../../../client/sdk/records/audit/access-reports.ts';
 import { openClinic, registerAndApprove, wearableReadings } from '../support/clinic.ts';
 
+const KEYRINGS = { status: () => ({}) };
+
 const hexIds = (hits) => hits.map(({ recordId }) => toHex(recordId)).toSorted();
 
 /** Writes records for a patient. `newLines` returns her audit lines since Alice found them. */
@@ -65,7 +67,7 @@ it('joins no search, viewed chart, print or late line to an opening', async () =
     return batch.map(() => ({ status: 'fulfilled' }));
   };
   const connection = { submission: { submitAll }, keys: { id: Uint8Array.of(9) }, clock: Date };
-  const reports = new AccessReports(connection, undefined);
+  const reports = new AccessReports(connection, KEYRINGS);
   const patient = Uint8Array.of(1);
   const [a, b, c] = [2, 3, 4].map((n) => Uint8Array.of(n));
   const first = reports.commit([{ patient, records: [], action: 'export' }], {});
@@ -89,7 +91,7 @@ it('joins no search, viewed chart, print or late line to an opening', async () =
 it('fails every opening of a line that is not committed', async () => {
   const submitAll = () => Promise.reject(new ClientError('refused'));
   const connection = { submission: { submitAll }, keys: { id: Uint8Array.of(9) }, clock: Date };
-  const reports = new AccessReports(connection, undefined);
+  const reports = new AccessReports(connection, KEYRINGS);
   const open = (n) => reports.opened([{ patient: Uint8Array.of(1), recordId: Uint8Array.of(n) }], {});
   const outcomes = await Promise.allSettled([open(2), open(3)]);
   expect(outcomes.map(({ reason }) => reason?.code)).toEqual(['refused', 'refused']);
