@@ -3,8 +3,9 @@
  * indexes their records.
  */
 import { KeyedQueue, SerialQueue } from '#base';
+import { fromHex } from '#crypto';
 import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
-import { isWhole } from '../account/chart-cache.ts';
+import { ChartCache, isWhole } from '../account/chart-cache.ts';
 import type { ChartPool } from '../account/chart-pool.ts';
 import { FhirError } from '../fhir-error.ts';
 import { readAdditions } from './additions.ts';
@@ -31,9 +32,10 @@ export interface IndexerInit {
 /** The indexing of one patient's latest changes. */
 interface Job {
   readonly done: Promise<void>;
-  /** Resolves when the job has a preview, or is done. */
-  readonly previewed: Promise<void>;
+  /** Resolves when the job has a preview with the latest changes, or is done. */
+  previewed: Promise<void>;
   preview?: Preview;
+  readonly onPreview: (preview: Preview) => void;
 }
 
 export class Indexer {
@@ -54,6 +56,9 @@ export class Indexer {
   readonly #queued = new Set<string>();
   /** Each patient's latest unfinished job. */
   readonly #pending = new Map<string, Job>();
+  /** Patients whose whole record is being read. */
+  readonly #readWhole = new Set<string>();
+  readonly #previews = new KeyedQueue();
   readonly #failures = new Map<string, { delayMs: number; retryAtMs: number }>();
   /** The earliest time at which a care period can expire. */
   #nextExpiryMs = 0;
@@ -100,24 +105,9 @@ export class Indexer {
   }
 
   enqueue(patients: readonly string[]): void {
-    const { index, onProgress } = this.#init;
     for (const patient of patients) {
-      if (this.#queued.has(patient)) continue;
-      const previewed = Promise.withResolvers<void>();
-      const onPreview = (preview: Preview): void => {
-        job.preview = preview;
-        previewed.resolve();
-      };
-      const done = this.#jobs.run(patient, async () => {
-        await this.#indexRecord(patient, onPreview).catch((error: unknown) => this.#fail(patient, error));
-        delete job.preview;
-        if (this.#pending.get(patient) === job) this.#pending.delete(patient);
-        previewed.resolve();
-        if (!this.#stopped.signal.aborted) onProgress?.(this.#pending.size, index.patients.size);
-      });
-      const job: Job = { done, previewed: previewed.promise };
-      this.#queued.add(patient);
-      this.#pending.set(patient, job);
+      if (!this.#queued.has(patient)) this.#addJob(patient);
+      this.#previewQueued(patient);
     }
   }
 
@@ -126,6 +116,44 @@ export class Indexer {
     clearTimeout(this.#timer);
     await this.#follows.drained();
     await this.#jobs.drained();
+    await this.#previews.drained();
+  }
+
+  #addJob(patient: string): void {
+    const { index, onProgress } = this.#init;
+    const previewed = Promise.withResolvers<void>();
+    const onPreview = (preview: Preview): void => {
+      job.preview = preview;
+      previewed.resolve();
+    };
+    const done = this.#jobs.run(patient, async () => {
+      await this.#indexRecord(patient, onPreview).catch((error: unknown) => this.#fail(patient, error));
+      delete job.preview;
+      if (this.#pending.get(patient) === job) this.#pending.delete(patient);
+      previewed.resolve();
+      if (!this.#stopped.signal.aborted) onProgress?.(this.#pending.size, index.patients.size);
+    });
+    const job: Job = { done, previewed: previewed.promise, onPreview };
+    this.#queued.add(patient);
+    this.#pending.set(patient, job);
+  }
+
+  /** Previews a job that waits behind the reading of a whole record, which occupies the patient's cache. */
+  #previewQueued(patient: string): void {
+    const { client, index } = this.#init;
+    const job = this.#pending.get(patient);
+    if (!job || !this.#queued.has(patient) || !this.#readWhole.has(patient)) return;
+    const read = async (): Promise<Preview | undefined> => {
+      const { height } = index.patients.get(patient) ?? {};
+      const reading = await new ChartCache(client, fromHex(patient)).read(this.#options);
+      return await previewOf({ patient, reading, account: client.keys.id }, height, this.#options);
+    };
+    const previewed = this.#previews.run(patient, read).then(
+      (preview) => (preview && this.#pending.get(patient) === job ? job.onPreview(preview) : job.done),
+      // The job itself reports a failure.
+      () => job.done,
+    );
+    job.previewed = Promise.race([previewed, job.done]);
   }
 
   /** An outage is logged once, not at each poll. */
@@ -212,7 +240,11 @@ export class Indexer {
       });
     if (index.isWhole(patient) && (await run(places.additions, (one) => this.#indexAdditions(patient, one))))
       return;
-    await run(places.whole, (before) => this.#indexWhole(patient, before, onPreview));
+    await run(places.whole, async (before) => {
+      this.#readWhole.add(patient);
+      this.#previewQueued(patient);
+      await this.#indexWhole(patient, before, onPreview).finally(() => this.#readWhole.delete(patient));
+    });
   }
 
   async #indexWhole(

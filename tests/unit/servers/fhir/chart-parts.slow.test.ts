@@ -313,7 +313,7 @@ it('still knows the latest writes to a chart after a restart', async () => {
   ]).toEqual([['changed', 'kept'], false]);
 });
 
-it('serves other patients while a long chart is being indexed', async () => {
+it('serves other patients while a long chart is being indexed, and written to', async () => {
   const other = await hospital.admit('Other');
   await server.get(other.reference);
   const { gp, practice, dayNurse, ward } = hospital;
@@ -328,15 +328,26 @@ it('serves other patients while a long chart is being indexed', async () => {
     if (hits.length >= records.length) await gate.promise;
     return await openAvailable(hits, options);
   });
-  await dayNurse.carePeriods.admit({ card, team: ward });
+  // A poll during the admission would find her before her keys, and rightly call searches incomplete.
+  const admitted = dayNurse.carePeriods.admit({ card, team: ward });
+  const listChanged = server.client.changes.patients.bind(server.client.changes);
+  vi.spyOn(server.client.changes, 'patients').mockImplementation(async (...given) => {
+    await admitted;
+    return await listChanged(...given);
+  });
+  await admitted;
   try {
-    const found = await server.get('Patient?identifier=Other');
-    expect(found.body).toMatchObject({ total: 1, meta: { tag: [{ code: 'complete' }] } });
+    const complete = { total: 1, meta: { tag: [{ code: 'complete' }] } };
+    expect((await server.get('Patient?identifier=Other')).body).toMatchObject(complete);
+    for (const n of [1, 2]) {
+      await gp.records.upload({ patient, records: [fhirUploadRecord(lab(subject, records.length + n))] });
+      expect((await server.get('Patient?identifier=Other')).body).toMatchObject(complete);
+    }
     expect(await server.put(lab(other.reference, 1, { id: 'meanwhile' }))).toMatchObject({ status: 201 });
     expect(await server.get('Observation/meanwhile')).toMatchObject({ status: 200 });
     const waiting = [server.total('Patient?identifier=Slow'), server.total(`${subject}/Observation`)];
     gate.resolve();
-    expect(await Promise.all(waiting)).toEqual([1, records.length]);
+    expect(await Promise.all(waiting)).toEqual([1, records.length + 2]);
   } finally {
     gate.resolve();
   }
