@@ -6,6 +6,7 @@ import { isShared } from './subjects.ts';
 import { isServerWrite, SERVER_TAG_SYSTEM } from '../meaning/feed-result.ts';
 import { at, objectsOf, textOf, type Resource } from '../resource.ts';
 import type { StoredForm } from '../identity/origin.ts';
+import { isAccountReference, referencesIn } from '../identity/reference.ts';
 import { contentDigest } from '../identity/source-version.ts';
 
 /**
@@ -20,9 +21,27 @@ export function writeMarkerOf(resource: Resource, bytes: Uint8Array): StoredForm
   );
   if (resource.resourceType === 'Patient' || (!hasChosenId && resource['identifier'] === undefined))
     return undefined;
+  return markerOf(bytes, hasChosenId ? textOf(resource['id']) : '');
+}
+
+/**
+ * What tells whether a resource that our FHIR server answered with has been erased since. Its id is that of its first
+ * record, unless its sender chose one. Undefined for any other resource.
+ */
+export function servedTracesOf(
+  resource: Resource,
+  bytes: Uint8Array,
+): { readonly record: string | undefined; readonly marker: StoredForm } | undefined {
+  const id = textOf(resource['id']);
+  const isServed = at(resource, 'meta', 'versionId') && referencesIn(resource).some(isAccountReference);
+  if (id === undefined || !isServed) return undefined;
+  return { record: /^[0-9a-f]{64}$/.exec(id)?.[0], marker: markerOf(bytes, id) };
+}
+
+function markerOf(bytes: Uint8Array, chosenId: string | undefined): StoredForm {
   const unlinked = JSON.parse(new TextDecoder().decode(bytes), (name, value: unknown) =>
     name === 'reference' && typeof value === 'string' ? '' : value,
   ) as Resource;
-  const name = `${SERVER_TAG_SYSTEM} ${hasChosenId ? textOf(resource['id']) : ''} ${contentDigest(unlinked)}`;
+  const name = `${SERVER_TAG_SYSTEM} ${chosenId} ${contentDigest(unlinked)}`;
   return { resource: utf8(name), category: categoryOf(unlinked), month: PERIOD_ALL, isMarker: true };
 }

@@ -7,6 +7,7 @@ import {
   PERIOD_ALL,
   searchableMonth,
   referencesIn,
+  servedTracesOf,
   type ImportItem,
 } from '#client/clinical';
 import { isOutsideScope } from '#node/api';
@@ -37,6 +38,7 @@ export function importedRecord(
     origin?.date === undefined
       ? undefined
       : searchableMonth(clinicalMonthOf({ date: origin.date }), Date.now());
+  const served = servedTracesOf(resource, bytes);
   return {
     ...asHistory(resourceRecord(resource, { ...init, bytes, month, isImported: true })),
     // Mark the month as derived, so that the record gets the same id as in earlier releases.
@@ -44,6 +46,8 @@ export function importedRecord(
     ...(origin && { origin }),
     ...(earlierForms && { earlierForms }),
     ...(originals && { originals }),
+    ...(served && { originals: [...(originals ?? []), served.marker] }),
+    ...(served?.record !== undefined && { versionOf: fromHex(served.record) }),
     ...(unread && { unread: resourceRecord(unread) }),
     ...(copyOf !== undefined && { copyOf: fromHex(copyOf) }),
   };
@@ -58,7 +62,7 @@ export async function withoutNamedCopies(
   { patient, records, isRestoring, except }: UnanchoredInit,
   options: CallOptions,
 ): Promise<readonly UploadRecord[]> {
-  const ids = records.flatMap(({ copyOf }) => copyOf ?? []);
+  const ids = records.flatMap(({ copyOf, versionOf }) => copyOf ?? versionOf ?? []);
   if (ids.length === 0) return records;
   const entries = await reader.anchored(ids, options).catch((error: unknown) => {
     // The export is another account's, such as the one that she had before she lost her keys.
@@ -73,8 +77,11 @@ export async function withoutNamedCopies(
   const lost = await findUnavailable(connection, stored, options);
   // An undo brings back only what the import itself had stored.
   const staying = isRestoring === true && except === undefined ? [] : erased;
-  const skipped = new Set([...stored, ...staying].map((id) => toHex(id)).filter((id) => !lost.has(id)));
-  return records.filter(({ copyOf }) => copyOf === undefined || !skipped.has(toHex(copyOf)));
+  const gone = new Set(staying.map((id) => toHex(id)));
+  const skipped = new Set(stored.map((id) => toHex(id))).difference(lost).union(gone);
+  return records.filter(({ copyOf, versionOf }) =>
+    copyOf ? !skipped.has(toHex(copyOf)) : !(versionOf && gone.has(toHex(versionOf))),
+  );
 }
 
 /**

@@ -107,8 +107,8 @@ it('describes entries in $everything, $summary and $export, whose import restore
   }
 });
 
-it.each(['export', 'everything'])(
-  'an import of $%s doubles nothing, and restores no erased entry',
+it.each(['export', 'everything', 'search'])(
+  'an import of a saved %s restores no erased entry, and one of an export doubles nothing',
   async (route) => {
     const patient = await registerAndApprove(hospital.network, route, 'patient', 0);
     const { id } = patient.keys;
@@ -132,7 +132,7 @@ it.each(['export', 'everything'])(
     const entries = async (of = chart) => (await of.search({ type: 'Observation' })).entries;
     const texts = async (of = chart) =>
       (await entries(of)).map(({ resource }) => resource.code.text).toSorted();
-    let path = `${reference}/$everything`;
+    let path = `${reference}/${route === 'search' ? 'Observation' : '$everything'}`;
     if (route === 'export') {
       const started = await own.call('GET', '$export?_type=Observation', {
         headers: { prefer: 'respond-async' },
@@ -149,6 +149,8 @@ it.each(['export', 'everything'])(
     const before = await texts();
     expect(before).not.toContain('typed, erased');
     await chart.import(Buffer.from(file), { people });
+    // Only an export proves that a resource is unedited.
+    if (route === 'search') return expect([...new Set(await texts())]).toEqual(before);
     expect(await texts()).toEqual(before);
 
     // An edited resource is new, and another chart gets everything.
