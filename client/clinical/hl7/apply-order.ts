@@ -59,15 +59,24 @@ const isFromResultMessage = (draft: ChartDraft, report: Resource): boolean =>
         /^(?:ORU|OUL) /.test(String(one['description'])) && refersTo(at(one, 'context', 'related'), report),
     );
 
+/** An order of one result, with the key of the stored result that it corrects and that result's report. */
+interface Correction {
+  readonly order: Order;
+  readonly report: Resource;
+  readonly reference: string;
+}
+
 /** Selects the orders that change or withdraw a stored number or flagged result of the same test and time. */
-export function findCorrections(draft: ChartDraft, orders: readonly Order[]): Order[] {
+export function findCorrections(draft: ChartDraft, orders: readonly Order[]): Correction[] {
   const reports = orders.length === 0 ? [] : draft.stored('DiagnosticReport');
-  return orders.filter(({ key, collected, block, results: [result] }) => {
-    if (result === undefined || block !== undefined) return false;
+  return orders.flatMap((order) => {
+    const { key, collected, block } = order;
+    const [result] = order.results;
+    if (result === undefined || block !== undefined) return [];
     const { test, subId, status, elements } = result;
     // An unmarked value may be a second one of that day, or a quotation of the laboratory's report.
     const isMarked = status === 'corrected' || isWithdrawn(status);
-    if (!isMarked && !instant(textOf(elements['effectiveDateTime']) ?? collected)) return false;
+    if (!isMarked && !instant(textOf(elements['effectiveDateTime']) ?? collected)) return [];
     const isChanged = (stored: Resource | undefined): boolean =>
       stored !== undefined &&
       (stored['valueQuantity'] ?? stored['interpretation']) !== undefined &&
@@ -78,8 +87,9 @@ export function findCorrections(draft: ChartDraft, orders: readonly Order[]): Or
         (report) => hasOrderKey(report, key) && !(Math.abs(timeOf(report) - Date.parse(collected ?? '')) > 0),
       )
       .filter((report) => isMarked || !isFromResultMessage(draft, report))
-      .map((report) => `Observation/${resultId(report['id'], test, subId)}`)
-      .some((reference) => isChanged(draft.get(reference)));
+      .map((report) => ({ order, report, reference: `Observation/${resultId(report['id'], test, subId)}` }))
+      .filter(({ reference }) => isChanged(draft.get(reference)))
+      .slice(0, 1);
   });
 }
 

@@ -9,7 +9,7 @@ export { ChartDraft, CONFLICT_TEXTS, Hl7Conflict } from './chart-draft.ts';
 export { Concern } from './concern.ts';
 export { HL7_CONDITIONS, Hl7Error } from './hl7-error.ts';
 export { parseMessage, type Hl7Settings, type PatientMessage } from './message.ts';
-export { reconvert } from './reconvert.ts';
+export { noteMissedCorrections, reconvert } from './reconvert.ts';
 export { findRestricted, labelRestricted, mayRestrict } from './restrictions.ts';
 export { originalBytes } from '../codes/hl7-names.ts';
 export { hasCriticalFlag } from './observation-value.ts';

@@ -11,12 +11,13 @@ import { createRecordContext } from '../meaning/record-context.ts';
 import { identifyTest } from '../meaning/test-identity.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { applyMessage } from './apply-message.ts';
+import { findCorrections } from './apply-order.ts';
 import { ChartDraft, Hl7Conflict, isEqual, keyOf } from './chart-draft.ts';
-import { compact } from './datatypes.ts';
+import { compact, withNotes } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
-import { parseMessage } from './message.ts';
+import { parseMessage, type PatientMessage } from './message.ts';
 import { mayRestrict } from './restrictions.ts';
-import { isWithdrawn, revisionOf } from './revision.ts';
+import { compareRevisions, isWithdrawn, revisionOf } from './revision.ts';
 import { isUtf8, peekHeader } from './segments.ts';
 
 /** Today's reading of a chart's HL7 results, where it differs from the stored one. */
@@ -52,6 +53,45 @@ export function reconvert(resources: readonly Resource[], earlier: readonly Reso
     changes: findMisconverted(stored, converted),
     restored: new Map(reports.flatMap((report) => restoreReport(report, chart))),
   };
+}
+
+/** It quotes nothing of the message, because a share may open the result and not the message. */
+const MISSED_CORRECTION =
+  'This result may be outdated: a correction was sent, but not applied. Ask the laboratory for the current result.';
+
+/**
+ * The next version of each result that an ADT or MDM message corrects, but that `reconvert` has left alone. It keeps its
+ * value and gains a note, so that a clinician decides.
+ * @param resources as for `reconvert`, with the versions that it has restored
+ */
+export function noteMissedCorrections(
+  resources: readonly Resource[],
+  earlier: readonly Resource[],
+): Map<Resource, Resource> {
+  const draft = new ChartDraft('', byKey(resources));
+  const history = Map.groupBy(earlier, keyOf);
+  const noted = new Map<Resource, Resource>();
+  const messages = resources
+    .filter((one) => isOriginal(one) && isIncidental(one) && !isWithdrawn(one['status']))
+    .flatMap(parseAgain);
+  for (const { updates, sent } of messages)
+    for (const { order, report, reference } of findCorrections(draft, updates)) {
+      const result = draft.get(reference);
+      const [update] = order.results;
+      if (result === undefined || update === undefined || isWithdrawn(result['status'])) continue;
+      const { status, elements } = update;
+      const revision = { status, sent, issued: order.issued };
+      const isOvertaken = compareRevisions(revision, revisionOf(entryIn(report, reference))) === 'older';
+      const wasSeen = [...(history.get(reference) ?? []), result].some(
+        (one) =>
+          saysTheSame(one, { ...elements, resourceType: 'Observation', status }) ||
+          objectsOf(one['note']).some(({ text }) => text === MISSED_CORRECTION),
+      );
+      if (isOvertaken || wasSeen) continue;
+      const note = withNotes(result['note'], [{ text: MISSED_CORRECTION }]);
+      noted.set(result, compact({ ...result, note, meta: nextMeta(result) }));
+    }
+  return noted;
 }
 
 type ByKey = ReadonlyMap<string, Resource>;
@@ -221,19 +261,11 @@ function convertAgain(originals: readonly Resource[]): Map<string, Resource> {
   const chart = new Map<string, Resource>();
   const dateOf = ({ date }: Resource): number => Date.parse(textOf(date) ?? '') || 0;
   for (const original of originals.toSorted((a, b) => dateOf(a) - dateOf(b))) {
-    const bytes = originalBytes(original);
-    // The writer's settings are not stored, but the time of collection or of the message shows its zone.
-    const time = textOf(at(original, 'context', 'period', 'start') ?? original['date']) ?? '';
-    const settings = {
-      zone: parseTimeZone(/T.*([+-]\d\d:\d\d)$/.exec(time)?.[1] ?? 'Z'),
-      processingId: peekHeader(bytes)?.at(11),
-      charset: isUtf8(bytes) ? 'utf-8' : undefined,
-    };
     const draft = new ChartDraft(String(at(original, 'subject', 'reference')), chart);
     // Staff confirmed a stored result's conflicts, but nobody was asked about a correction that the feed missed.
     const overruled = !isIncidental(original) || ['death-contradicted'];
     try {
-      for (const message of parseMessage(bytes, settings)) applyMessage(draft, message, overruled);
+      for (const message of parseAgain(original)) applyMessage(draft, message, overruled);
     } catch (error) {
       if (error instanceof Hl7Error || error instanceof Hl7Conflict) continue;
       throw error;
@@ -241,6 +273,22 @@ function convertAgain(originals: readonly Resource[]): Map<string, Resource> {
     for (const [key, resource] of draft.changes) chart.set(key, resource);
   }
   return chart;
+}
+
+function parseAgain(original: Resource): PatientMessage[] {
+  const bytes = originalBytes(original);
+  // The writer's settings are not stored, but the time of collection or of the message shows its zone.
+  const time = textOf(at(original, 'context', 'period', 'start') ?? original['date']) ?? '';
+  try {
+    return parseMessage(bytes, {
+      zone: parseTimeZone(/T.*([+-]\d\d:\d\d)$/.exec(time)?.[1] ?? 'Z'),
+      processingId: peekHeader(bytes)?.at(11),
+      charset: isUtf8(bytes) ? 'utf-8' : undefined,
+    });
+  } catch (error) {
+    if (error instanceof Hl7Error) return [];
+    throw error;
+  }
 }
 
 /** A stored decimal such as 4.0 is read as a text, and a converted one is raw JSON. */

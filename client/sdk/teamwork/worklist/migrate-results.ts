@@ -58,7 +58,7 @@ export interface Migration {
   readonly patients: number;
   /** The number of results and reports that were added to the inbox. */
   readonly listed: number;
-  /** How many of those got another specimen, organism or value, or were restored. */
+  /** How many of those got another specimen, organism or value, were restored, or got a note about a missed correction. */
   readonly corrected: number;
   /** The charts that could not be checked in full, each with the code of its error. Repeat the call for them. */
   readonly unchecked: readonly { readonly patient: Uint8Array; readonly code: string }[];
@@ -112,6 +112,8 @@ interface Entry {
   readonly versions: readonly OpenedRecord[];
   readonly current: OpenedRecord;
   readonly resource: Resource;
+  /** Whether today's code wrote the current version, so that only a missed correction can concern it. */
+  readonly isJudged: boolean;
 }
 
 const idOf = ({ recordId }: Hit): string => toHex(recordId);
@@ -126,19 +128,27 @@ async function planChart(
   if (entries.length === 0) return { repairs: [], isComplete };
   const [{ birthDate }, shown, reconverted] = await Promise.all([
     client.alerts.writerLimits(patient, options),
-    findShown(client, patient, entries, options),
+    findShown(
+      client,
+      patient,
+      entries.filter(({ isJudged }) => !isJudged),
+      options,
+    ),
     entries.some(({ resource }) => isFromMessage(resource)) ? reconvertMessages(opened) : undefined,
   ]);
   const resources = resourcesOf(opened.filter(({ hit }) => !isReplaced(hit)));
   // Today's limits for this patient say nothing about an earlier value.
   const context: RecordContext = { ...createRecordContext(resources, { nowMs: 0 }), birthDate, limits: {} };
-  const seen = new Set<unknown>(entries.filter(shown).map(({ resource }) => resource));
+  const seen = new Set<unknown>(
+    entries.filter((one) => !one.isJudged && shown(one)).map(({ resource }) => resource),
+  );
   const repairs = entries.flatMap((entry): Restatement[] => {
     const { resource } = entry;
-    const restored = reconverted?.restored.get(resource);
-    if (restored) return [repair(entry, restored)];
+    const next = reconverted?.restored.get(resource) ?? reconverted?.noted.get(resource);
     const changes = reconverted?.changes.get(resource);
-    if (changes && !wasEdited(entry, changes)) return [repair(entry, { ...resource, ...changes })];
+    if (entry.isJudged) return next ? [repair(entry, next)] : [];
+    if (changes && !wasEdited(entry, changes)) return [repair(entry, { ...(next ?? resource), ...changes })];
+    if (next) return [repair(entry, next)];
     if (isUnfoundBloodGroup(entry)) return [repair(entry)];
     // Whoever has been shown a report's result has seen the report.
     const results = objectsOf(resource['result']).map((one) => context.resolve(one, resource));
@@ -153,7 +163,7 @@ const resourcesOf = (records: readonly OpenedRecord[]): Resource[] =>
   records.flatMap((one) => parseRecordResource(one) ?? []);
 
 async function reconvertMessages(opened: readonly OpenedRecord[]) {
-  const { reconvert } = await loadHl7().catch(throwUnreachable);
+  const { noteMissedCorrections, reconvert } = await loadHl7().catch(throwUnreachable);
   const current = new Set(currentRecords(opened));
   const earlier = opened.filter((one) => !current.has(one)).toSorted((a, b) => oldestFirst(a.hit, b.hit));
   // An original must not bring back an erased version, and one that cannot be opened may have been a correction.
@@ -163,7 +173,13 @@ async function reconvertMessages(opened: readonly OpenedRecord[]) {
       .filter((chain) => chain.some(({ previous }) => previous !== null && !ids.has(toHex(previous))))
       .flat(),
   );
-  return reconvert(resourcesOf([...current].filter(({ hit }) => !broken.has(hit))), resourcesOf(earlier));
+  const history = resourcesOf(earlier);
+  const { changes, restored } = reconvert(
+    resourcesOf([...current].filter(({ hit }) => !broken.has(hit))),
+    history,
+  );
+  const repaired = resourcesOf([...current]).map((one) => restored.get(one) ?? one);
+  return { changes, restored, noted: noteMissedCorrections(repaired, history) };
 }
 
 /** Whether the first screen misses a blood group or an antibody, because its writer did not know its name. */
@@ -171,7 +187,7 @@ const isUnfoundBloodGroup = ({ current, resource }: Entry): boolean =>
   keyInformationSectionFor(resource) === 'blood-group' &&
   !current.keywords.some(({ keyword }) => KEY_INFORMATION_KEYWORDS.includes(keyword));
 
-/** Opens the results of the period that today's code did not write, with their specimens and original messages. */
+/** Opens the results of the period with their specimens and original messages, unless today's code wrote them all. */
 async function openEarlierResults(
   { records }: TeamworkClient,
   patient: Uint8Array,
@@ -204,9 +220,10 @@ async function openEarlierResults(
   const opened = new Map((await open([...wanted.values()])).map((one) => [idOf(one.hit), one]));
   const entries = chains.flatMap((chain): Entry[] => {
     const versions = chain.flatMap((hit) => opened.get(idOf(hit)) ?? []);
-    const current = versions.find(({ hit }) => isEarlier(hit));
+    const current =
+      versions.find(({ hit }) => isEarlier(hit)) ?? versions.find(({ hit }) => !isReplaced(hit));
     const resource = current && parseRecordResource(current);
-    return current && resource ? [{ versions, current, resource }] : [];
+    return current && resource ? [{ versions, current, resource, isJudged: !isEarlier(current.hit) }] : [];
   });
   return { entries, opened: [...opened.values()], isComplete };
 }

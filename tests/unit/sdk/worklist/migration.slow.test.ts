@@ -334,20 +334,51 @@ it.each(['corrected', 'erased', 'edited', 'struck', 'withheld'] as const)(
   },
 );
 
+const CORRECTION = adt(10, 'A08', pid(), obr(), obx({ 5: '4.6', 11: 'C' }));
+
+/** Stores a potassium of 4.1, and a correction that the feed converted without the first message's report. */
+async function missCorrection(world: World, correction: string): Promise<PhrClient> {
+  const resources = [filed(potassium(9, 'F', '4.1')), filed(correction)]
+    .flatMap((chart) => [...chart.resources.values()])
+    .filter(({ resourceType }) => resourceType !== 'Patient');
+  const { sdk } = await releasedSdk('0.10.0');
+  const released = await releasedClient('0.10.0', world, 'partner');
+  const records = resources.map((one) => sdk.resourceRecord(one));
+  await released.records.upload({ patient: world.patient, records });
+  return released;
+}
+
+it('lists a result whose correction is restricted, and shows a colleague nothing of that message', async () => {
+  using world = await openPractice();
+  await missCorrection(world, CORRECTION.replace('||ADT', '|R|ADT'));
+  const gp = await world.fresh('gp');
+  const chart = gp.chart({ patient: world.patient });
+  // Today's code has written the current version before the migration runs.
+  const [entry] = (await chart.search({ type: 'Observation' })).entries;
+  await chart.update(entry!, { ...entry!.resource!, note: [{ text: 'Seen' }] });
+  const terms = { categories: ['laboratory', 'encounter'], expiresAtMs: world.now + DAY_MS } as const;
+  const { grant } = await chart.share({ ...terms, delegate: await world.id('bob') });
+
+  await gp.worklist.migrateResults(EVERYTHING);
+  const note = [
+    { text: 'Seen' },
+    { text: expect.stringContaining('a correction was sent, but not applied') },
+  ];
+  expect(await worklistOf(world)).toMatchObject({ results: [{ valueQuantity: { value: 4.1 }, note }] });
+  const { entries } = await (await world.fresh('bob')).chart({ grant }).search({});
+  const shared = JSON.stringify(entries.map(({ resource }) => resource));
+  expect(shared).toContain('may be outdated');
+  expect(shared).not.toMatch(/"value":4\.6|ADT|DocumentReference/);
+  expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 0 });
+});
+
 it.each([
   ['applies a correction that the feed missed in an ADT message', undefined],
   ['prefers a doctor’s correction to one that the feed missed', 4.3],
 ])('%s', async (_, typed) => {
   using world = await openPractice();
   const { patient } = world;
-  // The feed converted the second message without the first one's report.
-  const correction = adt(10, 'A08', pid(), obr(), obx({ 5: '4.6', 11: 'C' }));
-  const resources = [filed(potassium(9, 'F', '4.1')), filed(correction)]
-    .flatMap((chart) => [...chart.resources.values()])
-    .filter(({ resourceType }) => resourceType !== 'Patient');
-  const { sdk } = await releasedSdk('0.10.0');
-  const released = await releasedClient('0.10.0', world, 'partner');
-  await released.records.upload({ patient, records: resources.map((one) => sdk.resourceRecord(one)) });
+  const released = await missCorrection(world, CORRECTION);
   const [entry] = (await released.chart({ patient }).search({ type: 'Observation' })).entries;
   if (typed)
     await released

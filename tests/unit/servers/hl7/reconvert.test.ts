@@ -1,7 +1,13 @@
 /** What the migration restores from the originals, and above all what it leaves alone. */
 import { describe, expect, it } from 'vitest';
 import { at, objectsOf, type JsonObject, type Resource } from '#client/clinical';
-import { applyMessage, ChartDraft, parseMessage, reconvert } from '#client/clinical/hl7';
+import {
+  applyMessage,
+  ChartDraft,
+  noteMissedCorrections,
+  parseMessage,
+  reconvert,
+} from '#client/clinical/hl7';
 import { HL7_REPLACED_URL } from '../../../../client/clinical/codes/hl7-names.ts';
 import { adt, hour, message, msh, obr, obx, pid, potassium, segment, type Fields } from './messages.ts';
 
@@ -65,6 +71,13 @@ class OldChart {
     return restored.size;
   }
 
+  /** Returns the number of results that got a note about a correction. */
+  note(): number {
+    const noted = noteMissedCorrections([...this.#current.values()], this.#earlier);
+    for (const next of noted.values()) this.#put(next);
+    return noted.size;
+  }
+
   #put(resource: Resource): void {
     const key = `${resource.resourceType}/${String(resource['id'])}`;
     const before = this.#current.get(key);
@@ -103,7 +116,7 @@ describe('a correction that the feed missed', () => {
     ],
   ])('is applied once %s', (_, build) => {
     const chart = build();
-    expect([chart.migrate(), chart.migrate()]).toEqual([2, 0]);
+    expect([chart.migrate(), chart.migrate(), chart.note()]).toEqual([2, 0, 0]);
     expect(at(chart.all('Observation')[0], 'valueQuantity', 'value')).toBe(4.6);
   });
 
@@ -114,21 +127,15 @@ describe('a correction that the feed missed', () => {
     expect(() => chart.file(repeat)).toThrow('unclear whether this result is newer');
   });
 
+  const restricted = correction.replace('||ADT', '|R|ADT');
+
   it.each([
     [
       'it was issued before the result',
       () => reported().miss(adt(11, 'A08', pid(), ...corrected({ 22: hour(8) }))),
     ],
-    [
-      'the result was cancelled',
-      () =>
-        reported()
-          .file(potassium(10, 'X', '4.1'))
-          .miss(correction),
-    ],
-    ['its sender restricted it', () => reported().miss(correction.replace('||ADT', '|R|ADT'))],
-    ['its message was struck', () => reported().miss(correction).edit('DocumentReference', STRUCK)],
-    ['its letter was cancelled', () => reported().miss(inLetter).miss(letter(12, 'T11'))],
+    ['its sender restricted it', () => reported().miss(restricted)],
+    ['it is a restricted withdrawal', () => reported().miss(restricted.replace(/C$/, 'D'))],
     ['a doctor added a note', () => reported().miss(correction).edit('Observation', NOTE)],
     [
       'a doctor changed the unit',
@@ -136,6 +143,38 @@ describe('a correction that the feed missed', () => {
         reported()
           .miss(correction)
           .edit('Observation', { valueQuantity: { value: 4.1, unit: 'mg/dL' } }),
+    ],
+  ])('is only noted, once, if %s', (_, build) => {
+    const chart = build();
+    expect([chart.migrate(), chart.note(), chart.note()]).toEqual([0, 1, 0]);
+    expect(chart.all('Observation')).toMatchObject([{ status: 'final', valueQuantity: { value: 4.1 } }]);
+  });
+
+  it('keeps its note when the first report is repeated, and loses it with the next correction', () => {
+    const chart = reported().miss(restricted);
+    chart.note();
+    chart.file(message(msh({ 7: hour(14), 10: 'R14' }), pid(), obr({ 22: hour(9) }), obx()));
+    expect(at(chart.all('Observation')[0], 'note', 'text')).toContain('may be outdated');
+    chart.file(potassium(15, 'C', '4.6'));
+    expect([chart.note(), chart.all('Observation')[0]!['note']]).toEqual([0, undefined]);
+  });
+
+  it.each([
+    [
+      'the result was cancelled',
+      () =>
+        reported()
+          .file(potassium(10, 'X', '4.1'))
+          .miss(correction),
+    ],
+    ['its message was struck', () => reported().miss(correction).edit('DocumentReference', STRUCK)],
+    ['its letter was cancelled', () => reported().miss(inLetter).miss(letter(12, 'T11'))],
+    [
+      'a doctor has undone it',
+      () =>
+        reported()
+          .file(correction)
+          .edit('Observation', { valueQuantity: { value: 4.1, unit: 'mmol/L' } }),
     ],
     [
       'a later report, whose original is missing, confirmed the value',
@@ -145,8 +184,9 @@ describe('a correction that the feed missed', () => {
           .file(potassium(12, 'C', '4.1'))
           .loseLastOriginal(),
     ],
-  ])('is not applied if %s', (_, build) => {
-    expect(build().migrate()).toBe(0);
+  ])('is neither applied nor noted if %s', (_, build) => {
+    const chart = build();
+    expect([chart.migrate(), chart.note()]).toEqual([0, 0]);
   });
 });
 
