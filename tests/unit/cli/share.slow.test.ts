@@ -151,3 +151,16 @@ it('phr upload dates a document by its day, and does not revive it once it is en
   ]);
   expect(await add()).toMatchObject({ holders: null });
 });
+
+it('does not revive a document that was entered in error when it is added again without a date', async () => {
+  const chart = (await openTerminal()).maria.chart();
+  const file = new File(['Dear colleague'], 'letter.txt');
+  const month = new Date().toISOString().slice(0, 7);
+  const day = new Date().getUTCDate() === 15 ? 16 : 15;
+  await chart.addDocument(file, { isFile: true, date: `${month}-${day}` });
+  const [{ id, resource }] = (await chart.search({ text: 'letter' })).entries;
+  await chart.update(id, { ...resource, status: 'entered-in-error' });
+  await expect(chart.addDocument(file, { isFile: true })).rejects.toMatchObject({
+    reason: 'document-retracted',
+  });
+});
