@@ -255,3 +255,15 @@ describe('an export', () => {
     );
   });
 });
+
+it('warns in the export of a share whose only entry, an allergy, is withheld', async () => {
+  const { patient, own } = await newAccount();
+  const { recordId } = await own.create({ resourceType: 'AllergyIntolerance', code: { text: 'Latex' } });
+  await own.withhold(recordId);
+  const terms = { categories: ['allergy'], expiresAtMs: clinic.network.timeMs + DAY_MS };
+  const { grant } = await patient.chart().share({ delegate: clinic.bob.keys.id, ...terms });
+  const text = (await download(clinic.bob.chart({ grant }))).toString();
+  expect(text).toMatch(/allergies[^"]* may be incomplete/i);
+  expect(text).not.toContain('Latex');
+  expect(medplumErrors(JSON.parse(text))).toEqual([]);
+});
