@@ -90,6 +90,25 @@ it('exports the months between those of a share as denied', async () => {
   expect(provisions).toContainEqual(expect.not.objectContaining({ provision: expect.anything() }));
 });
 
+it('exports the months that only some categories of a share have as denied for the others', async () => {
+  using world = await World.open();
+  const source = { client: await world.as('pat'), patient: world.patient, options: {} };
+  const further = [{ categories: ['allergy'], months: ['2020-01', '2020-02', '2020-03'] }];
+  const terms = { categories: ['laboratory'], months: ['2020-03'], includeNew: false, further };
+  await world.share('pat', 'bob', terms);
+  const [consent] = await Array.fromAsync(shareConsents(source, world.now));
+  expect(parseResource(consent.bytes)['provision']).toMatchObject({
+    dataPeriod: { start: '2020-01-01', end: '2020-03-31' },
+    provision: [
+      {
+        type: 'deny',
+        code: [{ coding: [{ code: 'laboratory' }] }],
+        dataPeriod: { start: '2020-01-01', end: '2020-02-29' },
+      },
+    ],
+  });
+});
+
 it('does not count erased records towards a limit', async () => {
   using world = await World.open();
   const [pat, patient] = [await world.as('pat'), world.patient];
