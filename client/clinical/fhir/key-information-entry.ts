@@ -2,10 +2,12 @@ import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from
 import { dayOn } from '../datatypes/clock.ts';
 import {
   conceptExtensions,
+  conceptName,
   LATERALITY_URL,
   withoutConceptExtensions,
 } from '../datatypes/codeable-concept.ts';
 import { dosageText } from '../datatypes/dosage.ts';
+import { timingPhrases } from '../datatypes/timing.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { COURSE_END_URL, isRenderedDosage } from '../identity/clinical-change.ts';
 import {
@@ -16,7 +18,7 @@ import {
   isExposureRisk,
 } from '../meaning/standing.ts';
 import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
-import { renderPhraseInline } from '../wording/phrase.ts';
+import { renderPhraseInline, type Phrase } from '../wording/phrase.ts';
 import { personReference } from './consent.ts';
 import { withoutNarrative } from './outdated-narrative.ts';
 
@@ -41,6 +43,17 @@ export interface KeyInformationEntry {
   readonly note: string;
   /** Set to state that the patient has none of this kind, instead of adding an entry. */
   readonly isNone: boolean;
+  /**
+   * An allergy's reactions if it has several, or a medicine's steps if their dates differ. Each is corrected by itself.
+   * They are ignored if `detail` or `severity` is changed.
+   */
+  readonly parts?: readonly EntryPart[];
+}
+
+/** One reaction, or one step of a medicine's instructions. */
+interface EntryPart extends Pick<KeyInformationEntry, 'detail' | 'severity'> {
+  /** What tells the part from the others, and is kept: a step's dates, or a reaction's substance. */
+  readonly about: Phrase;
 }
 
 const SEVERITIES = ['mild', 'moderate', 'severe'] as const;
@@ -96,8 +109,9 @@ export function keyInformationResource(
     (isChanged('until') || (isResumed && entry.until !== ''));
   const end = hasNewEnd ? entry.until : isResumed ? '' : textOf(at(before, 'effectivePeriod', 'end'));
   const since = isChanged('since') ? entry.since : (textOf(startOf(before)) ?? '').slice(0, 10);
+  const parts = before && correctedParts(entry, before);
   const extensions = objectsOf(before?.['extension']).filter(
-    (one) => !(isRenderedDosage(one) && isChanged('detail')),
+    (one) => !(isRenderedDosage(one) && (isChanged('detail') || parts !== undefined)),
   );
   const extension = hasNewEnd ? withCourseEnd(extensions, end) : extensions;
   const changes: JsonObject = {
@@ -106,7 +120,7 @@ export function keyInformationResource(
     ...(isChanged('isOver') ? stated(entry, before) : {}),
     ...(isChanged('since') || hasNewEnd || isResumed ? begun({ ...entry, since }, end) : {}),
     extension: extension.length === 0 ? undefined : extension,
-    ...(isChanged('detail', 'severity') ? detailed(entry, before, isChanged('detail')) : {}),
+    ...(isChanged('detail', 'severity') ? detailed(entry, before, isChanged('detail')) : parts),
     ...(isChanged('note') ? { note: filled(entry.note, (text) => [{ text }]) } : {}),
   };
   const after: JsonObject = { ...before, ...changes, resourceType: TYPES[entry.kind] };
@@ -219,14 +233,13 @@ function withCourseEnd(extensions: readonly JsonObject[], end = ''): JsonObject[
   return end === '' ? others : [...others, { url: COURSE_END_URL, valueString: end }];
 }
 
-/** The form edits all instructions of a medicine as one text, but only the first reaction of an allergy. */
+/** `detail` stands for all instructions of a medicine, but only for the first reaction of an allergy. */
 function detailed(entry: KeyInformationEntry, before: Resource | undefined, isReworded: boolean): JsonObject {
   if (entry.kind === 'condition') return {};
   if (entry.kind === 'drug') {
     const dosages = objectsOf(before?.['dosage']);
     const sequence = dosages.length === 1 ? dosages[0]?.['sequence'] : undefined;
-    // A medicine's line has no breaks, and "1" above "2 at night" must not become "1 2 at night".
-    const detail = entry.detail.trim().replaceAll(/[;,]?\s*\n\s*/g, '; ');
+    const detail = separateLines(entry.detail, formDosages(dosages));
     return {
       dosage: filled(detail, (text) => [withBounds({ sequence, text }, commonBounds(dosages) ?? {})]),
     };
@@ -237,8 +250,71 @@ function detailed(entry: KeyInformationEntry, before: Resource | undefined, isRe
   return { reaction: all.length === 0 ? undefined : all };
 }
 
+/**
+ * A medicine's line has no breaks, and "1" above "2 at night" must not become "1 2 at night". So a typed break becomes a
+ * semicolon. One that `former` had beside the same word stays, because it may only wrap a sentence.
+ */
+function separateLines(text: string, former: string): string {
+  const linesOf = (whole: string): string[] => whole.trim().split(/\s*\n\s*/);
+  const [lines, formerLines] = [linesOf(text), linesOf(former)];
+  const lastWord = (line = ''): string | undefined => line.split(/\s/).at(-1);
+  const firstWord = (line = ''): string | undefined => line.split(/\s/)[0];
+  const isFormer = (i: number): boolean =>
+    formerLines.slice(1).some((next, k) => {
+      const sides = [
+        lastWord(formerLines[k]) === lastWord(lines[i]),
+        firstWord(next) === firstWord(lines[i + 1]),
+      ];
+      // Once lines are added or removed, one word is too little to recognise a break by.
+      return lines.length === formerLines.length && i === k ? sides.includes(true) : !sides.includes(false);
+    });
+  return lines
+    .map((line, i) => {
+      if (i === lines.length - 1) return line;
+      return isFormer(i) ? `${line}\n` : `${line.replace(/[;,]$/, '')}; `;
+    })
+    .join('');
+}
+
+/** The reactions or steps after `entry.parts` has corrected them; undefined if it changes none. */
+function correctedParts({ kind, parts = [] }: KeyInformationEntry, before: Resource): JsonObject | undefined {
+  const stored = separateParts(kind, before);
+  const corrected = stored.map((former, i) => {
+    const was = partOf(kind, former);
+    const { detail, severity } = parts[i] ?? was;
+    if (detail === was.detail && severity === was.severity) return former;
+    if (kind !== 'drug') return reactionOf({ detail, severity }, former, detail !== was.detail);
+    const { sequence } = former;
+    return filled(separateLines(detail, was.detail), (text) =>
+      withBounds({ sequence, text }, boundsOf(former)),
+    );
+  });
+  if (corrected.every((one, i) => one === stored[i])) return undefined;
+  const kept = corrected.filter((one) => one !== undefined);
+  return { [kind === 'drug' ? 'dosage' : 'reaction']: kept.length === 0 ? undefined : kept };
+}
+
+/** The reactions or steps that one field cannot stand for. */
+function separateParts(kind: KeyInformationEntryKind, resource: Resource): JsonObject[] {
+  const all = objectsOf(resource[kind === 'drug' ? 'dosage' : 'reaction']);
+  return all.length < 2 || (kind === 'drug' && commonBounds(all)) ? [] : all;
+}
+
+function partOf(kind: KeyInformationEntryKind, part: JsonObject = {}): EntryPart {
+  if (kind === 'drug') {
+    const about = timingPhrases({ repeat: { boundsPeriod: boundsOf(part) } }, 'en');
+    return { detail: formDosage(part), severity: '', about };
+  }
+  const signs = [...objectsOf(part['manifestation']).map(nameIn), textOf(part['description'])];
+  return {
+    detail: [...new Set(signs)].filter((name) => name && name !== UNSPECIFIED_REACTION).join(', '),
+    severity: SEVERITIES.find((one) => one === part['severity']) ?? '',
+    about: nameIn(part['substance']),
+  };
+}
+
 function reactionOf(
-  { detail, severity }: KeyInformationEntry,
+  { detail, severity }: Omit<EntryPart, 'about'>,
   former: JsonObject,
   isReworded: boolean,
 ): JsonObject | undefined {
@@ -258,16 +334,17 @@ export function toKeyInformationEntry(stored: Resource): KeyInformationEntry | u
   if (kind === undefined) return undefined;
   const concept = resource['code'] ?? resource['medicationCodeableConcept'];
   const [reaction] = objectsOf(resource['reaction']);
-  const signs = [...objectsOf(reaction?.['manifestation']).map(nameIn), textOf(reaction?.['description'])];
-  const manifestations = [...new Set(signs)].filter((name) => name && name !== UNSPECIFIED_REACTION);
+  const first = partOf('allergy', reaction);
+  const parts = separateParts(kind, resource).map((one) => partOf(kind, one));
   const until = formDay(at(resource, 'effectivePeriod', 'end'));
   return {
     kind,
     name:
       nameIn(concept ?? exposurePart(resource, 'substance') ?? reaction?.['substance']) ||
       (textOf(at(resource, 'medicationReference', 'display')) ?? ''),
-    detail: kind === 'drug' ? formDosages(objectsOf(resource['dosage'])) : manifestations.join(', '),
-    severity: SEVERITIES.find((one) => one === reaction?.['severity']) ?? '',
+    detail: kind === 'drug' ? formDosages(objectsOf(resource['dosage'])) : first.detail,
+    severity: first.severity,
+    ...(parts.length > 0 && { parts }),
     since: formDay(startOf(resource)),
     ...(until && { until }),
     isOver:
@@ -332,8 +409,8 @@ const startOf = (resource: Resource | undefined): unknown =>
 /** A form shows the same day as the entry's line. */
 const formDay = (date: unknown): string => dayOn(textOf(date) ?? '', { calendar: 'reader' });
 
+/** A code without a name reads as it does on the entry's line. */
 const nameIn = (concept: unknown): string =>
   textOf(at(concept, 'text')) ??
   textOf(at(concept, 'coding', 'display')) ??
-  textOf(at(concept, 'coding', 'code')) ??
-  '';
+  renderPhraseInline(conceptName(concept, 'en'), ENGLISH_DISPLAY_MESSAGES);

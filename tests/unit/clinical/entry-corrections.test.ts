@@ -80,6 +80,57 @@ it('keeps instructions apart that are typed on separate lines', () => {
 
 const ending = (text: string, end: string) => ({ text, timing: { repeat: { boundsPeriod: { end } } } });
 
+it('adds no semicolon where imported instructions were only wrapped', () => {
+  const before = { ...drug, dosage: [{ text: 'Take 5 mg\r\nevery day with\nfood' }] };
+  expect(corrected(before, { detail: 'Take 3 mg\neach day with\nfood' })).toBe(
+    'Warfarin: Take 3 mg each day with food',
+  );
+  expect(corrected(before, { detail: 'Take 5 mg\nevery day with\nfood\nand 1 mg\n2 on Sunday' })).toBe(
+    'Warfarin: Take 5 mg every day with food; and 1 mg; 2 on Sunday',
+  );
+});
+
+const correctedPart = (before: Resource, i: number, change: object): Resource => {
+  const { parts = [], ...entry } = toKeyInformationEntry(before)!;
+  return keyInformationResource({ ...entry, parts: parts.with(i, { ...parts[i]!, ...change }) }, by, before);
+};
+
+it('corrects one step of a taper, and keeps the dates of each', () => {
+  const dosage = [ending('5 mg', '2026-06-01'), ending('3 mg', '2026-06-05')];
+  const before = { ...drug, dosage };
+  expect(JSON.stringify(toKeyInformationEntry(before)?.parts?.[1]?.about)).toContain('2026-06-05');
+  const after = correctedPart(before, 1, { detail: '2 mg' });
+  expect(after['dosage']).toEqual([dosage[0], ending('2 mg', '2026-06-05')]);
+  expect(lineOf(after)).toBe(lineOf(before).replace('3 mg', '2 mg'));
+  expect(correctedPart(before, 0, { detail: '' })['dosage']).toEqual([dosage[1]]);
+});
+
+it('offers and corrects each reaction of an allergy', () => {
+  const rash = { manifestation: [{ coding: [{ code: '271807003', display: 'Rash' }] }], severity: 'mild' };
+  const before = {
+    ...allergy,
+    reaction: [rash, { manifestation: [{ text: 'Wheeze' }], severity: 'moderate' }],
+  };
+  expect(toKeyInformationEntry(before)?.parts).toMatchObject([
+    { detail: 'Rash', severity: 'mild' },
+    { detail: 'Wheeze', severity: 'moderate' },
+  ]);
+  expect(correctedPart(before, 1, { detail: 'Stridor', severity: 'severe' })['reaction']).toEqual([
+    rash,
+    { manifestation: [{ text: 'Stridor' }], severity: 'severe' },
+  ]);
+  expect(correctedPart(before, 1, { detail: '', severity: '' })['reaction']).toEqual([rash]);
+});
+
+it('names a code without a name as its line does, and keeps the code', () => {
+  const code = { coding: [{ system: 'http://snomed.info/sct', code: '123456789' }] };
+  const entry = toKeyInformationEntry({ ...condition, code })!;
+  expect(entry.name).toMatch(/^SNOMED.* 123456789$/);
+  expect(keyInformationResource({ ...entry, note: 'Checked' }, by, { ...condition, code })['code']).toEqual(
+    code,
+  );
+});
+
 it.each<[string, object[], string]>([
   ['5 mg morning; 10 mg evening', [{ text: '5 mg morning' }, { text: '10 mg evening' }], ''],
   [

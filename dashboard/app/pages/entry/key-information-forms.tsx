@@ -10,9 +10,12 @@ import {
   TextField,
   type FieldError,
 } from '../../design/index.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import { JSON_SUFFIX } from '../../state/draft-encoding.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useDraft, type FormState } from '../../state/use-draft.ts';
+import type { DraftValues } from '../../worker/browser-store/drafts.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
@@ -99,9 +102,13 @@ function problemsOf({ kind, name, since, until = '', isOver, isNone }: Entry): F
   ];
 }
 
+/** Releases up to 0.10.0 had one field for all parts. A draft that has changed it must go on showing it. */
+const upgrade = (stored: DraftValues): DraftValues =>
+  'detail' in stored || 'severity' in stored ? { [`parts${JSON_SUFFIX}`]: '[]', ...stored } : stored;
+
 function EntryForm({ initial, ...props }: ChartFormProps & { initial: Entry }) {
   const name = `entry:${props.chart.chartRef.patient}:${props.row || props.record}:${initial.isNone ? 'none' : initial.kind}`;
-  const form = useDraft(name, { until: '', ...initial, confirmedWarning: '' });
+  const form = useDraft(name, { until: '', ...initial, confirmedWarning: '' }, { upgrade });
   const Body = initial.kind === 'drug' ? CheckedFormBody : FormBody;
   return <Body {...props} form={form} />;
 }
@@ -187,9 +194,6 @@ function NoneKnown({ patient, form: { values, set } }: { patient: string; form: 
 function Fields({ chart, form, record, allergyCheck }: Parameters<typeof FormBody>[0]) {
   const { values: entry, set, bind } = form;
   const { kind } = entry;
-  // A correction replaces all of a medicine's instructions, and one line would hide the later ones.
-  const isLong = kind === 'drug' && record !== '';
-  const DetailField = isLong ? TextArea : TextField;
   return (
     <>
       <TextField
@@ -209,27 +213,7 @@ function Fields({ chart, form, record, allergyCheck }: Parameters<typeof FormBod
           <MatchingMedicines chart={chart} allergen={allergenOf(entry)} />
         </div>
       )}
-      {kind === 'condition' ? null : (
-        <DetailField
-          {...bind('detail')}
-          label={t(`entry.${kind}.detail`)}
-          hint={t(`entry.${kind}.detail.hint`)}
-          isOptional
-          lengthMax={isLong ? 1000 : 400}
-        />
-      )}
-      {kind === 'allergy' ? (
-        <RadiosField
-          name="severity"
-          label={t('entry.severity')}
-          value={entry.severity}
-          onChange={(severity) => set({ severity })}
-          choices={SEVERITIES.map((value) => ({
-            value,
-            label: t(value === '' ? 'entry.severity.unknown' : `entry.severity.${value}`),
-          }))}
-        />
-      ) : null}
+      {kind === 'condition' ? null : <Details form={form} isCorrection={record !== ''} />}
       <TextField
         {...bind('since')}
         label={t('entry.since')}
@@ -247,6 +231,69 @@ function Fields({ chart, form, record, allergyCheck }: Parameters<typeof FormBod
         choices={[{ value: 'over', label: t(`entry.${kind}.over`) }]}
       />
       <TextArea {...bind('note')} label={t('entry.note')} rows={3} isOptional lengthMax={1000} />
+    </>
+  );
+}
+
+/** The reaction or the instructions, or the same fields for each of several reactions or dated steps. */
+function Details({ form: { values, set }, isCorrection }: { form: EntryState; isCorrection: boolean }) {
+  const { kind, parts = [] } = values;
+  if (parts.length === 0) {
+    const label = t(kind === 'drug' ? 'entry.drug.detail' : 'entry.allergy.detail');
+    const hint = t(kind === 'drug' ? 'entry.drug.detail.hint' : 'entry.allergy.detail.hint');
+    return <PartFields {...{ kind, label, hint, isCorrection }} suffix="" part={values} set={set} />;
+  }
+  return parts.map((part, i) => (
+    <PartFields
+      key={i}
+      {...{ kind, part, isCorrection }}
+      suffix={`-${i + 1}`}
+      label={t(kind === 'drug' ? 'entry.drug.part' : 'entry.allergy.part', { position: i + 1 })}
+      hint={formatPhrase(part.about)}
+      set={(change) => set({ parts: parts.with(i, { ...part, ...change }) })}
+    />
+  ));
+}
+
+type Part = Pick<Entry, 'detail' | 'severity'>;
+
+function PartFields(props: {
+  kind: Entry['kind'];
+  /** Ends the names of the fields. */
+  suffix: string;
+  label: string;
+  hint: string;
+  isCorrection: boolean;
+  part: Part;
+  set: (change: Partial<Part>) => void;
+}) {
+  const { kind, suffix, hint, part, set } = props;
+  // A correction replaces all of a medicine's instructions, and one line would hide the later ones.
+  const isLong = kind === 'drug' && props.isCorrection;
+  const DetailField = isLong ? TextArea : TextField;
+  return (
+    <>
+      <DetailField
+        name={`detail${suffix}`}
+        value={part.detail}
+        onInput={(detail) => set({ detail })}
+        label={props.label}
+        {...(hint !== '' && { hint })}
+        isOptional
+        lengthMax={isLong ? 1000 : 400}
+      />
+      {kind === 'allergy' ? (
+        <RadiosField
+          name={`severity${suffix}`}
+          label={suffix === '' ? t('entry.severity') : `${props.label}: ${t('entry.severity')}`}
+          value={part.severity}
+          onChange={(severity) => set({ severity })}
+          choices={SEVERITIES.map((value) => ({
+            value,
+            label: t(value === '' ? 'entry.severity.unknown' : `entry.severity.${value}`),
+          }))}
+        />
+      ) : null}
     </>
   );
 }

@@ -163,6 +163,22 @@ it('the form that corrects a medicine has room for all its instructions', async 
   expect(Number(input.getAttribute('maxlength'))).toBeGreaterThan(detail.length);
 });
 
+it('the form that corrects a taper has a field for each step', async () => {
+  const parts = ['5 mg', '3 mg'].map((detail, i) => ({ detail, severity: '', about: `until day ${i + 1}` }));
+  worker.answer('entry.readEntry', {
+    kind: 'drug',
+    name: 'Prednisolone',
+    detail: '',
+    since: '',
+    note: '',
+    parts,
+  });
+  await show(MedicineForm, { chart, record: 'cd' });
+  await fill(t('entry.drug.part', { position: 2 }), '2 mg');
+  expect([1, 2].map((position) => field(t('entry.drug.part', { position })).value)).toEqual(['5 mg', '2 mg']);
+  expect(textOf()).toContain('until day 2');
+});
+
 it('appointments that could not be fetched do not vanish', async () => {
   worker.fail('contact.listUpcomingAppointments');
   await show(UpcomingAppointments, { patient: '' });
