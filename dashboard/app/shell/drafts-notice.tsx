@@ -3,7 +3,7 @@ import { Button, Dialog, Link, Literal, Notice, Time } from '../design/index.ts'
 import { minuteText } from '../i18n/format.ts';
 import { t } from '../i18n/translate.ts';
 import { personNameText } from '../pages/common/name-text.ts';
-import { CONFIRMATION, JSON_SUFFIX, mayBeSent } from '../state/draft-encoding.ts';
+import { CONFIRMATION, FIELD_LABELS, JSON_SUFFIX, mayBeSent, textsIn } from '../state/draft-encoding.ts';
 import type { ShownDraft } from '../state/tab-drafts.ts';
 import { tabDrafts } from '../state/unsaved-drafts.ts';
 import { unsavedWrites } from '../state/unsaved-writes.ts';
@@ -96,21 +96,29 @@ const Actions = ({ draft, onView }: { draft: ShownDraft; onView: () => void }) =
   </div>
 );
 
-/** The texts that a person can read without their form, also those in a group, such as titles: no ids, flags or choices. */
-const typedTexts = (stored: ShownDraft['values']): string[] =>
-  Object.entries(stored)
-    .flatMap(([field, text]): unknown[] => {
-      if (!field.endsWith(JSON_SUFFIX)) return field.includes(' ') || field === CONFIRMATION ? [] : [text];
-      return text.startsWith('{') ? Object.values(JSON.parse(text) as object) : [];
+/** The texts that a person can read without their form, with their fields' labels where those are known: no ids or flags. */
+function typedTexts(stored: ShownDraft['values']): { label: string | undefined; text: string }[] {
+  const labels = JSON.parse(stored[FIELD_LABELS] ?? '{}') as Record<string, string>;
+  return Object.entries(stored)
+    .flatMap(([field, text]) => {
+      if (!field.endsWith(JSON_SUFFIX))
+        return field.includes(' ') || field === CONFIRMATION ? [] : textsIn(text, `/${field}`);
+      // A text in a list, or deep in a group, is a choice unless it was typed.
+      return textsIn(JSON.parse(text), `/${field.slice(0, -JSON_SUFFIX.length)}`).filter(
+        ([path]) => path in labels || (text.startsWith('{') && path.split('/').length === 3),
+      );
     })
-    .filter((text): text is string => typeof text === 'string' && !/^(?:[\da-f]{64})?$/.test(text));
+    .filter(([, text]) => !/^(?:[\da-f]{64})?$/.test(text))
+    .map(([path, text]) => ({ label: labels[path], text }));
+}
 
 /** Shows the text itself, because its form may be out of reach by now, as after a discharge. */
 function DraftDialog({ draft, onClose }: { draft: ShownDraft; onClose: () => void }) {
   return (
     <Dialog isOpen title={headingOf(draft)} onClose={onClose} closeLabel={t('drafts.keep')}>
-      {typedTexts(draft.values).map((text, i) => (
+      {typedTexts(draft.values).map(({ label, text }, i) => (
         <p key={i} class="outbox-text">
+          {label && <strong>{label}: </strong>}
           <Literal>{text}</Literal>
         </p>
       ))}

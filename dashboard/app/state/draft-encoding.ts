@@ -17,11 +17,19 @@ export const SENT_AT = ' sent at';
 export const REJECTED = ' rejected';
 /** The key of the time at which the oldest value was typed. */
 export const TYPED_AT = ' typed at';
+/** The key of the labels under which the values were typed, as JSON by `textsIn`'s paths. */
+export const FIELD_LABELS = ' labels';
 /** The field that confirms a warning. */
 export const CONFIRMATION = 'confirmedWarning';
 
 /** Whether a draft was submitted, and no answer says what became of it. */
 export const mayBeSent = (stored: DraftValues): boolean => SENT_ID in stored && !(REJECTED in stored);
+
+/** Every text in a value, by its path. */
+export const textsIn = (value: unknown, path = ''): [path: string, text: string][] =>
+  typeof value === 'string'
+    ? [[path, value]]
+    : Object.entries(value ?? {}).flatMap(([name, inner]) => textsIn(inner, `${path}/${name}`));
 
 /** Encodes the fields that differ from `initial`, so that an untouched default is computed afresh on restore. */
 export function encodeDraft<V extends object>(values: V, initial: V): DraftValues {

@@ -6,10 +6,12 @@ import {
   CONFIRMATION,
   decodeDraft,
   encodeDraft,
+  FIELD_LABELS,
   mayBeSent,
   REJECTED,
   SENT_AT,
   SENT_ID,
+  textsIn,
   TYPED_AT,
 } from './draft-encoding.ts';
 import type { TabDrafts } from './tab-drafts.ts';
@@ -61,6 +63,10 @@ export class Draft<V extends object> {
   /** When the oldest of the values was typed. */
   #typedAtMs: number | undefined;
   #submission: Submission | undefined;
+  /** The label of each edited field, by its path, for showing the draft without its form. */
+  #fieldLabels: Record<string, string> = {};
+  /** The values before the last edit, until that edit has its label. */
+  #beforeEdit: V | undefined;
   /** Whether these values, or earlier ones of this draft, were submitted without a confirmation. */
   #mayBeSent = false;
   #isLoaded = false;
@@ -82,6 +88,7 @@ export class Draft<V extends object> {
     this.#author = tab.host.user();
     this.#edits = signal({ ...init.carried, ...(unnamed && unnamed.#edits.peek()) });
     this.#typedAtMs = unnamed && unnamed.#typedAtMs;
+    if (unnamed) this.#fieldLabels = unnamed.#fieldLabels;
     this.#isEdited = this.#isUnsaved = !this.#isEmpty();
   }
 
@@ -90,13 +97,21 @@ export class Draft<V extends object> {
   }
 
   readonly set = (part: Partial<V>): void => {
-    const before = this.#peek();
+    const before = (this.#beforeEdit = this.#peek());
     if (changedFields({ ...before, ...part }, before).length > 0) this.#submission = undefined;
     this.#edits.value = { ...this.#edits.peek(), ...part };
     this.#typedAtMs = this.#isEmpty() ? undefined : (this.#typedAtMs ?? Date.now());
     this.#isEdited = this.#isUnsaved = true;
     this.#timer ??= setTimeout(this.flush, SAVE_DELAY_MS);
   };
+
+  /** Notes the label of the control that has just caused an edit. Other forms' controls are ignored. */
+  labelEdit(label: string, text: string): void {
+    const before = new Map(textsIn(this.#beforeEdit ?? this.#peek()));
+    this.#beforeEdit = undefined;
+    for (const [path, now] of textsIn(this.#peek()))
+      if (now === text && now !== before.get(path)) this.#fieldLabels[path] = label;
+  }
 
   /** When the values were typed, if that is too long ago for "now" to be their time. A submission has its own time. */
   readonly staleSince = (): number | undefined =>
@@ -237,6 +252,7 @@ export class Draft<V extends object> {
       this.#submission = { id: sentId, nowMs: Number(sentAt ?? savedAtMs) };
     this.#typedAtMs = Number(typedAt ?? savedAtMs);
     this.#mayBeSent = mayBeSent(values);
+    this.#fieldLabels = JSON.parse(values[FIELD_LABELS] ?? '{}') as Record<string, string>;
     this.#hasRow = true;
     this.id.value = id;
     this.#edits.value = decodeDraft(this.#init.upgrade?.(values) ?? values, this.initial);
@@ -246,7 +262,11 @@ export class Draft<V extends object> {
   /** A submitted draft has the defaults too, because those of a later day would make it another act. */
   #encode(): DraftValues {
     const values = this.#peek();
-    const edits = { ...encodeDraft(values, this.initial), [TYPED_AT]: String(this.#typedAtMs ?? Date.now()) };
+    const edits = {
+      ...encodeDraft(values, this.initial),
+      [TYPED_AT]: String(this.#typedAtMs ?? Date.now()),
+      ...(Object.keys(this.#fieldLabels).length > 0 && { [FIELD_LABELS]: JSON.stringify(this.#fieldLabels) }),
+    };
     if (this.#submission === undefined) return this.#mayBeSent ? { ...edits, [SENT_ID]: SENT_ID } : edits;
     const { id, nowMs } = this.#submission;
     const sent = { [SENT_ID]: id, [SENT_AT]: String(nowMs), ...(!this.#mayBeSent && { [REJECTED]: '' }) };

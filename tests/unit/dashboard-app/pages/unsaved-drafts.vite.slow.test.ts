@@ -244,6 +244,19 @@ describe('the notice', () => {
     expect(await named()).toEqual([]);
   });
 
+  it('shows each value of a draft under the label of its field, also after it was resumed', async () => {
+    await leave('drug', { name: '10', detail: '10' });
+    await leave('drug', { note: 'With food' });
+    await named();
+    await press(/^View or discard/);
+    const lines = [...screen.getByRole('dialog').querySelectorAll('.outbox-text')].map((one) => textOf(one));
+    expect(lines).toEqual([
+      `${t('entry.drug.name')}: 10`,
+      `${t('entry.drug.detail')}: 10`,
+      `${t('entry.note')}: With food`,
+    ]);
+  });
+
   it('names and opens what 0.9.0 stored, however old it is', async () => {
     const store = (form, values) => putRow('drafts', sealRow(adasKeys, form, utf8(JSON.stringify(values))));
     await store(`reading:${PATIENT}`, { pulse: '72' });
