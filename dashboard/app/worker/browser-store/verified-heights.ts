@@ -17,17 +17,18 @@ export async function loadVault(chain: string): Promise<Vault> {
   }
 }
 
-/**
- * Stores a vault's position and members, unless another window has stored a newer one. Of two windows that
- * write at the same moment, either may win.
- */
+/** Stores a vault's position and members, unless another window has stored a newer one. */
 export async function saveVerifiedHeight(chain: string, vault: Vault): Promise<void> {
   const { newestHeight: height, term = 0, trust } = vault;
-  try {
+  const save = async (): Promise<void> => {
     if (!isNewerPosition(vault, await loadVault(chain))) return;
     await storeRequest('heights', [
       { kind: 'put', row: { chain, height, term, trust } satisfies StoredHeightRow },
     ]);
+  };
+  try {
+    // Without the lock, another window could store a newer height between the read and the write.
+    await (globalThis.navigator?.locks?.request(`height ${chain}`, save) ?? save());
   } catch {
     // A browser without storage still verifies everything within this visit.
   }

@@ -1,4 +1,4 @@
-import { ClientError, nowOf } from '#client/sdk';
+import { ClientError, isTransientError, nowOf } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { parseHexId } from '../directory.ts';
 import { hasSummaryScope } from '../record/chart-access.ts';
@@ -30,9 +30,19 @@ export async function addNote(context: WorkerContext, input: NoteInput): Promise
     text,
     ...(input.commentsOn && { commentsOn: input.commentsOn.map((id) => parseHexId(id)) }),
     date: new Date(input.time ?? nowOf(chart.client)).toISOString(),
-    isSummaryScope: input.grant === undefined && (await hasSummaryScope(context, input.patient)),
+    isSummaryScope:
+      input.grant === undefined && (await hasSummaryScope(context, input.patient).catch(assumeFullScope)),
   };
   return await saveOrQueue(chart, input, { note });
+}
+
+/**
+ * Lets a note reach the outbox before the writer's rights are known. The summary has more readers, so it is never
+ * guessed. The outbox shows a writer who has only the summary that his note was refused, with its text.
+ */
+function assumeFullScope(error: unknown): false {
+  if (isTransientError(error)) return false;
+  throw error;
 }
 
 /** The first line, cut between words so that no name or dose is shown in part. */

@@ -1,9 +1,14 @@
 import { expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { STATE } from '#consensus/ledger';
-import { ClientError, createClient, flushCachedViews, loadCachedView } from '#client/sdk';
+import { ClientError, createClient, emptyVault, flushCachedViews, loadCachedView } from '#client/sdk';
 import { browserOfflineStore } from '../../../../dashboard/app/worker/browser-store/offline-store.ts';
 import { draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
+import {
+  loadVault,
+  saveVerifiedHeight,
+} from '../../../../dashboard/app/worker/browser-store/verified-heights.ts';
+import { addNote } from '../../../../dashboard/app/worker/doctor/notes.ts';
 import { deleteExpiredRows } from '../../../../dashboard/app/worker/cache/keyring-rows.ts';
 import { listKeptEnrolments } from '../../../../dashboard/app/worker/desk/kept-enrolments.ts';
 import { rememberRequestedPatient } from '../../../../dashboard/app/worker/doctor/known-patients.ts';
@@ -14,11 +19,11 @@ import { useBrowserStorage } from '../../sdk/scale/browser-storage.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 import { allergyFixture, fakeWorkerContext } from './helpers.ts';
 
-const signIn = (network, { keys, backend }) =>
+const signIn = (network, { keys, backend }, fetch = network.fetchOf()) =>
   createClient({
     baseUrl: 'http://node.test',
     genesis: network.genesisBytes,
-    fetch: network.fetchOf(),
+    fetch,
     nodeId: toHex(network.nodes[0].id),
     clock: { now: () => network.timeMs },
     keys,
@@ -155,3 +160,22 @@ it('does not replace the names of requested patients that it cannot fetch', asyn
   await rememberRequestedPatient(tab, '02', 'Erna Berg');
   expect(await loadCachedView(tab, 'asked 1')).toContainEqual(['01', { name: 'Maria Keller', born: '' }]);
 });
+
+it('keeps the newer of two heights that are stored at the same moment', async () => {
+  using _storage = useBrowserStorage(new Map());
+  await Promise.all(
+    [9, 8].map((newestHeight) => saveVerifiedHeight('ab', { ...emptyVault(), newestHeight })),
+  );
+  expect((await loadVault('ab')).newestHeight).toBe(9);
+});
+
+it('leaves a note in the outbox if the connection fails before the doctor’s rights are known', async () => {
+  using _storage = useBrowserStorage(new Map());
+  const { network, maria, alice } = await openClinic();
+  const page = fakeWorkerContext(
+    signIn(network, alice, () => Promise.reject(new TypeError('offline'))),
+    'doctor',
+  );
+  const saved = await addNote(page, { patient: toHex(maria.keys.id), title: 'Visit', text: 'Well.' });
+  expect(saved).toMatchObject({ pending: { content: { texts: ['Well.'] } } });
+}, 60_000);
