@@ -11,6 +11,7 @@ import { listResearcherAccesses } from '../../../../dashboard/app/worker/researc
 import { getCoverOverview } from '../../../../dashboard/app/worker/team/cover.ts';
 import { acknowledgeCardUses, getNewCardUses } from '../../../../dashboard/app/worker/team/history.ts';
 import { getLatestObservations } from '../../../../dashboard/app/worker/team/latest-observations.ts';
+import { phoneCalls } from '../../../../dashboard/app/worker/phone-calls.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { allergyFixture, fakeWorkerContext } from './helpers.ts';
 
@@ -47,6 +48,14 @@ it('reports a use of a card after a restart from a backup, which uses heights ag
   expect((await getNewCardUses(page, {})).rows).toMatchObject([{ height }]);
   await acknowledgeCardUses(page, { height });
   expect((await getNewCardUses(page, {})).rows).toEqual([]);
+});
+
+it('names the home team’s doctors in the urgent advice of a patient who has none of her own', async () => {
+  using world = await World.open();
+  const [pat, team, gp] = [await world.as('pat'), await world.team('practice'), await world.as('gp')];
+  await pat.carePeriods.setHomeTeam({ patient: world.patient, team });
+  const names = await phoneCalls['phone.listDoctorNames'](fakeWorkerContext(pat), { patient: '' });
+  expect(names.map(({ id }) => id)).toContain(toHex(gp.keys.id));
 });
 
 it('tells the home team of an admission after a restart from a backup', async () => {
