@@ -318,7 +318,9 @@ export class Account {
     const key = this.#labelKey;
     try {
       const secrets = { lookup: fromHex(lookup), key };
-      return new TextDecoder('utf-8', { fatal: true }).decode(openAccountBox(secrets, fromBase64Url(label)));
+      return new TextDecoder('utf-8', { fatal: true })
+        .decode(openAccountBox(secrets, fromBase64Url(label)))
+        .trimEnd();
     } catch {
       return undefined;
     }
