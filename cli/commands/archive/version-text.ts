@@ -47,6 +47,8 @@ export interface ShownVersion {
   readonly uploads: readonly string[];
   /** False while it needs an entry that the archive lacks, which may arrive later too. */
   readonly isFinal: boolean;
+  /** The ids of the versions whose values it prints as its own, such as a report's results. */
+  readonly results?: readonly string[];
 }
 
 const REFERENCES_MAX = 64;
@@ -77,10 +79,11 @@ export function showVersion(directory: PatientDirectory, row: VersionRow, known:
     directory.files.write(directory.pathOf(path), [Buffer.from(data, 'base64')]);
     return fileLink(path);
   });
-  const direct = targetsOf(directory, row, resource);
+  const versionIds = targetsOf(directory, row, resource);
+  const direct = [...versionIds.keys()];
   // A medicine may be named only by its ingredients.
   const ingredients = direct.flatMap((one) =>
-    one.resourceType === 'Medication' ? targetsOf(directory, row, one) : [],
+    one.resourceType === 'Medication' ? [...targetsOf(directory, row, one).keys()] : [],
   );
   const targets = [...direct, ...ingredients];
   const uploads = attachments.flatMap(({ url }) => fileInUrl(textOf(url) ?? '') ?? []);
@@ -88,7 +91,11 @@ export function showVersion(directory: PatientDirectory, row: VersionRow, known:
     const context = createRecordContext([...targets, ...contained], { known, nowMs: row.timeMs });
     const texts = contained.map((one) => resourceHtml(one, context));
     const isFinal = !contained.some((one) => lacksMedicine(one, context) || lacksMembers(one, context));
-    return { html: [...texts, ...attachments.map(attachmentHtml), ...links].join(''), uploads, isFinal };
+    const html = [...texts, ...attachments.map(attachmentHtml), ...links].join('');
+    const results = contained
+      .flatMap((one) => resultsOf(one).map((member) => context.resolve(member, one)))
+      .flatMap((result) => (result && versionIds.get(result)) ?? []);
+    return { html, uploads, isFinal, ...(results.length > 0 && { results }) };
   } catch {
     // One entry that the display rules cannot read must not keep the rest of the archive from being written.
     return {
@@ -137,8 +144,8 @@ const newestBy = (
     untilMs,
   );
 
-/** The entries that a version refers to, as they were when it was written, or else as they came later. */
-function targetsOf(directory: PatientDirectory, row: VersionRow, resource: Resource): Resource[] {
+/** The entries that a version refers to, as they were when it was written, or else as they came later, each with its version's id. */
+function targetsOf(directory: PatientDirectory, row: VersionRow, resource: Resource): Map<Resource, string> {
   const references = [...new Set(referencesIn(resource))].slice(0, REFERENCES_MAX);
   const rows = references.flatMap((reference) => {
     const { key, type } = parseReference(reference);
@@ -150,14 +157,15 @@ function targetsOf(directory: PatientDirectory, row: VersionRow, resource: Resou
     rows.filter(({ key }) => key === null || key !== row.key).map((one) => [one.id, one]),
   );
   others.delete(row.id);
-  return [...others.values()].toReversed().flatMap((one) => {
+  const targets = [...others.values()].toReversed().flatMap((one): [Resource, string][] => {
     const target = directory.resourceOf(one);
     const mayBeOtherDrug =
       target?.resourceType === 'Medication' &&
       (isOutdated(directory, one, row.timeMs) ||
         (isNamesake(resource, target) && !isNamedDrug(directory, row, resource, target)));
-    return target === undefined || mayBeOtherDrug ? [] : target;
+    return target === undefined || mayBeOtherDrug ? [] : [[target, one.id]];
   });
+  return new Map(targets);
 }
 
 /** Whether a version had been corrected by this time, and the archive lacks the last of those corrections. */
@@ -222,6 +230,11 @@ function lacksMedicine(resource: Resource, context: RecordContext): boolean {
   if (medication === undefined) return !text.startsWith('#');
   return referencesIn(medication).some((one) => !context.resolve(one, medication));
 }
+
+const resultsOf = ({ result, hasMember }: Resource): JsonObject[] => [
+  ...objectsOf(result),
+  ...objectsOf(hasMember),
+];
 
 /** Whether a report, a panel or a list consists of entries that cannot be found for it. */
 const lacksMembers = (resource: Resource, context: RecordContext): boolean =>

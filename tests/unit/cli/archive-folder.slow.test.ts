@@ -535,3 +535,25 @@ it('phr setup --archive writes an hourly timer for a user of its own', async () 
   );
   expect(textIn(join(directory, 'phr-archive.timer'))).toContain('OnCalendar=hourly');
 });
+
+it('marks a report whose result was changed after it was written', async () => {
+  const potassium = (value: number) => ({
+    resourceType: 'Observation',
+    id: 'k',
+    status: 'final',
+    subject,
+    code: { text: 'Potassium' },
+    valueQuantity: { value, unit: 'mmol/L' },
+  });
+  const first = version('first potassium', potassium(4.1));
+  const panel = { resourceType: 'DiagnosticReport', status: 'final', subject, code: { text: 'Salts' } };
+  const report = version('salts', { ...panel, result: [{ reference: 'Observation/k' }] });
+  const second = version('second potassium', potassium(6.4), { previous: first.record });
+  const later = version('later salts', { ...panel, result: [{ reference: 'Observation/k' }] });
+  const [path, range] = [newFolder(), { expected: [], events: [], cursor: 'end' }];
+  await collect(path, [[first, report]], range);
+  expect(rowOf(path, report)).not.toContain('changed later');
+  await collect(path, [[second, later]], range);
+  expect(rowOf(path, report)).toMatch(new RegExp(`changed later.*#v${first.record}.*4\\.1`, 's'));
+  expect(rowOf(path, later)).not.toContain('changed later');
+});
