@@ -32,9 +32,14 @@ export async function diagnoseFiles(configFile: string, backend: Backend): Promi
       return undefined;
     }
   };
+  const hangingConfig = await findHanging([['config', configFile]]);
+  if (hangingConfig) return { diagnostics: [hangingConfig] };
   const config = attempt('config', () => loadConfig(configFile));
   if (config === undefined) return { diagnostics };
-  diagnostics.push(okDiagnostic('config', configFile), ...(await localCodesDiagnostics(config)));
+  diagnostics.push(okDiagnostic('config', configFile));
+  const hangingOwn = await findHanging(ownFilesOf(config));
+  if (hangingOwn) return { diagnostics: [...diagnostics, hangingOwn] };
+  diagnostics.push(...(await localCodesDiagnostics(config)));
   const genesis = attempt('genesis', () => {
     const decoded = decodeGenesis(readGenesisFile(config.genesisFile));
     verifyGenesis(backend, decoded);
@@ -52,15 +57,8 @@ export async function diagnoseFiles(configFile: string, backend: Backend): Promi
   if (key !== undefined && genesis === undefined)
     diagnostics.push(okDiagnostic('key', 'readable by its owner only'));
   diagnostics.push(await permissionsDiagnostic(configFile, config), await diskDiagnostic(config));
-  // The remaining checks read these files synchronously.
-  for (const [part, file] of sideFilesOf(config))
-    if (file !== undefined && (await isHanging(file)))
-      return {
-        diagnostics: [
-          ...diagnostics,
-          hangingDiagnostic(part, `${file} does not answer, so the other checks were not run`),
-        ],
-      };
+  const hangingSide = await findHanging(sideFilesOf(config), KEEPS_WORKING);
+  if (hangingSide) return { diagnostics: [...diagnostics, hangingSide] };
   return {
     diagnostics,
     config,
@@ -69,7 +67,26 @@ export async function diagnoseFiles(configFile: string, backend: Backend): Promi
   };
 }
 
-const sideFilesOf = ({ api, mail, openid, bucket }: Config): [Diagnostic['part'], string | undefined][] => [
+type CheckedPath = [part: Diagnostic['part'], path: string | undefined];
+
+const KEEPS_WORKING = 'The node keeps working with the other institutions.';
+
+/** The checks read files synchronously, so a disk that hangs must be found before them. */
+async function findHanging(paths: readonly CheckedPath[], safe?: string): Promise<Diagnostic | undefined> {
+  for (const [part, path] of paths)
+    if (path !== undefined && (await isHanging(path)))
+      return hangingDiagnostic(part, `${path} does not answer, so the other checks were not run`, safe);
+  return undefined;
+}
+
+const ownFilesOf = ({ localCodesFile, genesisFile, nodeKeyFile, dataDir }: Config): CheckedPath[] => [
+  ['config', localCodesFile],
+  ['genesis', genesisFile],
+  ['key', nodeKeyFile],
+  ['disk', dataDir],
+];
+
+const sideFilesOf = ({ api, mail, openid, bucket }: Config): CheckedPath[] => [
   ['tls', api.tls?.certificate],
   ['tls', api.tls?.key],
   ['mail', mail?.passwordFile],
@@ -77,11 +94,11 @@ const sideFilesOf = ({ api, mail, openid, bucket }: Config): [Diagnostic['part']
   ['bucket', bucket?.secretKeyFile],
 ];
 
-const hangingDiagnostic = (part: Diagnostic['part'], text: string): Diagnostic => ({
+const hangingDiagnostic = (part: Diagnostic['part'], text: string, safe?: string): Diagnostic => ({
   part,
   state: 'failed',
   text,
-  safe: 'The node keeps working with the other institutions.',
+  ...(safe !== undefined && { safe }),
   mend: 'Check its disk or mount, and run this command again.',
 });
 
@@ -149,7 +166,8 @@ async function permissionsDiagnostic(configFile: string, config: Config): Promis
     (note) => (note?.error ? note.directory : []),
   );
   for (const directory of failing)
-    if (await isHanging(directory)) return hangingDiagnostic('backup', `${directory} does not answer`);
+    if (await isHanging(directory))
+      return hangingDiagnostic('backup', `${directory} does not answer`, KEEPS_WORKING);
   const backup = failing.find((directory) => filesBelow(directory).some(isForeign));
   if (backup !== undefined)
     return {
