@@ -31,6 +31,7 @@ const REPAGED_BYTES_MAX = 1024 ** 3;
 
 /**
  * The schema version, kept in `PRAGMA user_version`. Older stores are migrated, and newer ones are refused.
+ * The header has no checksum, so `application_id` holds a copy, which every migration must set too.
  */
 export const LEDGER_SCHEMA_VERSION = 5;
 
@@ -90,17 +91,26 @@ const FIFTH_SCHEMA = `
 /** The statements that migrate each version to the next. */
 export const MIGRATIONS = [FIRST_SCHEMA, SECOND_SCHEMA, THIRD_SCHEMA, FOURTH_SCHEMA, FIFTH_SCHEMA];
 
+const pragmaOf = (database: DatabaseSync, name: string): number =>
+  Number(database.prepare(`PRAGMA ${name}`).get()?.[name]);
+
+/** The version and its copy. Releases up to 0.10.0 left the copy at 0. */
+const storedVersionsOf = (database: DatabaseSync): number[] =>
+  ['user_version', 'application_id'].map((name) => pragmaOf(database, name));
+
+/** If only one of the two names this release's schema, the other is damaged. */
 export const schemaVersionOf = (database: DatabaseSync): number =>
-  Number(database.prepare('PRAGMA user_version').get()?.['user_version']);
+  storedVersionsOf(database).includes(LEDGER_SCHEMA_VERSION)
+    ? LEDGER_SCHEMA_VERSION
+    : pragmaOf(database, 'user_version');
 
 /**
  * Shrinks the first release's 4096-byte pages. It is atomic across a crash, and is retried at the next start
  * if it fails.
  */
 export function migratePageSize(database: DatabaseSync): void {
-  const one = (name: string): number => Number(database.prepare(`PRAGMA ${name}`).get()?.[name]);
-  const pageBytes = one('page_size');
-  if (pageBytes === PAGE_BYTES || one('page_count') * pageBytes > REPAGED_BYTES_MAX) return;
+  const pageBytes = pragmaOf(database, 'page_size');
+  if (pageBytes === PAGE_BYTES || pragmaOf(database, 'page_count') * pageBytes > REPAGED_BYTES_MAX) return;
   try {
     // The page size cannot be changed in WAL mode.
     database.exec(`PRAGMA journal_mode = DELETE; PRAGMA page_size = ${PAGE_BYTES}; VACUUM`);
@@ -113,12 +123,13 @@ export function migratePageSize(database: DatabaseSync): void {
 }
 
 export function migrate(database: DatabaseSync): void {
+  if (storedVersionsOf(database).every((stored) => stored === LEDGER_SCHEMA_VERSION)) return;
   const version = schemaVersionOf(database);
-  if (version === LEDGER_SCHEMA_VERSION) return;
   if (version < 0 || version > LEDGER_SCHEMA_VERSION)
     throw new StorageError('schema-unknown', { facts: { version, known: LEDGER_SCHEMA_VERSION } });
   database.function('checksum_of', { varargs: true }, checksumOf);
   // Set the version in the same transaction, so that the migration is atomic across a crash.
   const tables = MIGRATIONS.slice(version).join('');
-  database.exec(`BEGIN IMMEDIATE; ${tables} PRAGMA user_version = ${LEDGER_SCHEMA_VERSION}; COMMIT;`);
+  const versions = `PRAGMA user_version = ${LEDGER_SCHEMA_VERSION}; PRAGMA application_id = ${LEDGER_SCHEMA_VERSION};`;
+  database.exec(`BEGIN IMMEDIATE; ${tables} ${versions} COMMIT;`);
 }

@@ -75,8 +75,10 @@ function* goOn(from: string, to: string, stepBytes: number): Generator<CopyStep,
   for (const { name } of tables)
     for (const bytes of copyTable(copy, String(name), stepBytes)) yield { bytes, total };
   const version = numberOf(copy, 'source.user_version');
+  const versionCopy = numberOf(copy, 'source.application_id');
   moment.return?.();
-  copy.exec(`BEGIN; DROP TABLE ${COPYING}; PRAGMA main.user_version = ${version}; COMMIT`);
+  const versions = `PRAGMA main.user_version = ${version}; PRAGMA main.application_id = ${versionCopy}`;
+  copy.exec(`BEGIN; DROP TABLE ${COPYING}; ${versions}; COMMIT`);
   return true;
 }
 

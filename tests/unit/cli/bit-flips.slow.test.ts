@@ -111,8 +111,6 @@ describe('a single flipped bit', () => {
   ])('a bit flip in %s is either harmless or reported and repaired', async (name, numRuns) => {
     let repairs = 0;
     const property = fc.property(flipsIn(name), async ([at, bit]) => {
-      // A higher `user_version` cannot be told from a later release's store, which is refused.
-      fc.pre(name !== DATABASE || at < 60 || at >= 64);
       const dataDir = damagedCopy(name, flip(at, bit));
       const found = await checkAndRepair(dataDir);
       // Skip damage in the tables that hold the chain itself: it is reported, but those tables cannot be

@@ -224,9 +224,23 @@ describe('ledger store', () => {
     const directory = scratchDirectory();
     openLedgerStore(directory).close();
     const database = new DatabaseSync(join(directory, 'ledger.sqlite'));
-    database.exec(`PRAGMA user_version = ${LEDGER_SCHEMA_VERSION + 1}`);
+    for (const name of ['user_version', 'application_id'])
+      database.exec(`PRAGMA ${name} = ${LEDGER_SCHEMA_VERSION + 1}`);
     database.close();
     expect(codeOf(() => openLedgerStore(directory))).toBe('schema-unknown');
+  });
+
+  it.each([0, 1, 7, -123])('repairs a schema version that damage has changed to %i', (version) => {
+    const directory = scratchDirectory();
+    const before = openLedgerStore(directory);
+    before.put('room', key(1), bytes('x'));
+    before.close();
+    using database = new DatabaseSync(join(directory, 'ledger.sqlite'));
+    database.exec(`PRAGMA user_version = ${version}`);
+    const store = openLedgerStore(directory);
+    expect([...store.list('room')]).toHaveLength(1);
+    store.close();
+    expect(database.prepare('PRAGMA user_version').get()?.['user_version']).toBe(LEDGER_SCHEMA_VERSION);
   });
 
   it('keeps every height that a killed process had acknowledged, and the last height is complete', async () => {
