@@ -11,6 +11,8 @@ import {
   readProposal,
   readRulesProposal,
   REVIEWS_MAX,
+  RULES,
+  rulesAt,
   SEATS_MAX,
   STATE,
   type DecodedTransaction,
@@ -76,6 +78,8 @@ export class EntrySizeGuard {
 
   /** For an institution's review, the rules count only the reviews of other institutions. */
   #addReview(reviewer: Uint8Array, emergency: Uint8Array): boolean {
+    // Later rules refuse the review that overfills the entry. Counting here would let invalid ones displace it.
+    if (rulesAt(this.#get, this.#height) >= RULES.readableWrites) return true;
     const key = toHex(emergency);
     // The rules refuse a second review by the same person, so it takes no room.
     const reviewers = (this.#reviewers.get(key) ?? new Set<string>()).add(toHex(reviewer));

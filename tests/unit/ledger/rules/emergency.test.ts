@@ -317,6 +317,15 @@ describe('emergencies', () => {
     expect(readEmergency(chain.get, emergency)?.reviews).toHaveLength(REVIEWS_MAX);
   });
 
+  test('from version 7, invalid reviews leave room for a valid one in the same block', () => {
+    const { chain, emergency, wires } = lastReviews(addStandardActors(new Consortium(genesisOf('test', 7))));
+    const invalid = chain.sign('bob', 'emergency.review', { emergency, verdict: 'justified', text: null });
+    const guard = new EntrySizeGuard(chain.get, chain.height + 1);
+    const block = [invalid, wires[0]];
+    expect(block.map((wire) => guard.refusalOf(decodeTransaction(wire)))).toEqual([undefined, undefined]);
+    expect(block.map((wire) => chain.apply(wire) === 'ok')).toEqual([false, true]);
+  });
+
   test('from version 7, it also refuses that review if the rule fails to read its own write', () => {
     const { chain, wires } = lastReviews(addStandardActors(new Consortium(genesisOf('test', 7))));
     const write = STATE.emergency.write.bind(STATE.emergency);
