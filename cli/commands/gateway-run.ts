@@ -49,6 +49,7 @@ export async function runGateway(args: CommandArgs): Promise<ExitCode> {
   const { Gateway, openEnrolments, openGatewayEnrolment } = await loadGateway();
   const common = { ...commonOptions(args), ...brokerOptions(args) };
   if (common.mqttUrl !== undefined) trustSystemAuthorities();
+  const metricsAddress = readMetricsAddress(options);
   const other = await findOtherNode(args);
   const place = { ...(await gatewayStore(args)), members: options.text('members') };
   const backend = await loadNativeBackend();
@@ -61,12 +62,17 @@ export async function runGateway(args: CommandArgs): Promise<ExitCode> {
     backend,
     open: async (name) => ({ ...(await openGatewayEnrolment({ ...place, backend, name })), ...other }),
   });
+  const monitored = { kind: 'gateway', hasNoAccount: true, parts: [logMonitor('gateway', io)] } as const;
+  const metrics =
+    metricsAddress && new (await import('#servers/fhir')).MetricsServer({ ...metricsAddress, ...monitored });
   const port = await gateway.start();
-  io.out(jsonLine({ event: 'started', port, enrolments: enrolments.map(({ name }) => name) }));
   try {
+    const metricsPort = await metrics?.start();
+    io.out(jsonLine({ event: 'started', port, metricsPort, enrolments: enrolments.map(({ name }) => name) }));
     await whenAborted(io.signal);
     return gateway.leftOut.length === 0 ? EXIT.ok : EXIT.degraded;
   } finally {
+    await metrics?.stop();
     await gateway.stop();
   }
 }

@@ -43,6 +43,8 @@ interface MetricsServerInit {
   readonly port: number;
   /** Absent while the server waits for its node, and so has not started. */
   readonly client?: PhrClient;
+  /** Set for a server that writes only as enrolled devices. It has no client, and its readiness does not cover the node. */
+  readonly hasNoAccount?: boolean;
   readonly parts: readonly Monitored[];
 }
 
@@ -69,7 +71,7 @@ export class MetricsServer extends LocalServer {
       [
         `phr_${init.kind ?? 'fhir'}_waiting`,
         '1 while the server waits for its node in order to start',
-        () => Number(init.client === undefined),
+        () => Number(init.client === undefined && !init.hasNoAccount),
       ],
     ]);
     for (const part of init.parts) registerMetrics(register, part.metrics());
@@ -102,7 +104,8 @@ export class MetricsServer extends LocalServer {
   }
 
   async #nodeProblem(): Promise<string | undefined> {
-    const { client } = this.#init;
+    const { client, hasNoAccount } = this.#init;
+    if (hasNoAccount) return undefined;
     if (client === undefined)
       return 'The server is waiting for its node, and receives nothing until it can sign in there. Run "phr status" at the node.';
     try {

@@ -106,8 +106,6 @@ export function readFhirOptions(args: CommandArgs) {
       throw new UsageError(`--index serves care teams, so it cannot be used with --${other}`);
   const hl7Options = readHl7Options(args);
   const metricsAddress = readMetricsAddress(options);
-  if (metricsAddress && options.text('data') !== undefined)
-    throw new UsageError('--metrics-port needs an account, so it cannot be used with --data');
   return { port, url, numberSystems, index, hl7Options, metricsAddress };
 }
 
@@ -170,7 +168,14 @@ async function serve(args: CommandArgs, whenNodeAnswers: Retry): Promise<ExitCod
     logMonitor('fhir', io),
   ];
   const metrics =
-    metricsAddress && new MetricsServer({ ...metricsAddress, client: served.account.clientFor(''), parts });
+    metricsAddress &&
+    new MetricsServer({
+      ...metricsAddress,
+      ...(options.text('data') === undefined
+        ? { client: served.account.clientFor('') }
+        : { hasNoAccount: true }),
+      parts,
+    });
   const opened = await server.start();
   const address = url ?? `http://127.0.0.1:${opened}/fhir`;
   try {

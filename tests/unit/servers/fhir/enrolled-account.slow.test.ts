@@ -157,13 +157,15 @@ describe('a hospital system that patients have enrolled', () => {
       file('unmapped', ''),
     ];
     const ended = runCli(
-      [...words, ...files],
+      [...words, ...files, '--metrics-port', '0'],
       { out: (text) => void (said += text), err: () => undefined, cwd: '/', signal: stop.signal },
       () => Promise.reject(new Error('no node in this test')),
     );
     try {
       await until(() => expect(said).toContain('started'));
-      const { url } = JSON.parse(said) as { url: string };
+      const { url, metricsPort } = JSON.parse(said) as { url: string; metricsPort: number };
+      const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
+      expect(metrics).toMatch(/^phr_fhir_ready 1$.*^phr_fhir_waiting 0$.*^phr_log_lines_dropped_total\{/ms);
       const vital = { coding: [{ system: CATEGORY, code: 'vital-signs' }] };
       const subject = { identifier: { system: SYSTEM, value: 'default' } };
       const answer = await fetch(`${url}/Observation`, {
