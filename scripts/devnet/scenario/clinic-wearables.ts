@@ -25,6 +25,8 @@ interface DeviceSource {
   seed: string;
   /** The time up to which the clinic's devices have sent. */
   nowMs: number;
+  /** Set after a restart: the time up to which they had sent before. */
+  sinceMs?: number;
   /** The ids of the patient and the device, 32 bytes each. */
   patient: Uint8Array;
   writer: Uint8Array;
@@ -74,13 +76,19 @@ function watchDay(
   untilMs: number,
 ): UploadRecord[] {
   const name = `${device}/${dayOf(dayMs)}`;
-  const pulsesUntilMs = untilMs - (hasFastPulse ? FAST_PULSES.length * PULSE_INTERVAL_MS : 0);
+  const pulsesUntilMs =
+    untilMs - (hasFastPulse && source.sinceMs === undefined ? FAST_PULSES.length * PULSE_INTERVAL_MS : 0);
   return daySamples(`${source.seed}/${name}`, dayMs, untilMs).flatMap(({ code, samples: all }) => {
+    const { sinceMs = -Infinity } = source;
     const samples = all.filter(
-      ({ timeMs }) => timeMs <= (code === HEART_RATE.code ? pulsesUntilMs : untilMs),
+      ({ timeMs }) => timeMs > sinceMs && timeMs <= (code === HEART_RATE.code ? pulsesUntilMs : untilMs),
     );
-    const kind = dayMs < midnightBefore(source.nowMs) ? 'day' : 'segment';
-    return samples.length === 0 ? [] : recordOf(`${name}/${code}`, 'watch', { code, samples }, kind, source);
+    // The earlier part of a day has a record already.
+    const rest = dayMs <= sinceMs ? `/after ${sinceMs}` : '';
+    const kind = dayMs < midnightBefore(source.nowMs) && rest === '' ? 'day' : 'segment';
+    return samples.length === 0
+      ? []
+      : recordOf(`${name}/${code}${rest}`, 'watch', { code, samples }, kind, source);
   });
 }
 
@@ -100,7 +108,8 @@ function cuffDay(
   const values = [systolic, Math.round(systolic * 0.6) + draw.between(-3, 3)];
   const timeMs = dayMs + draw.between(420, 500) * MINUTE_MS;
   const sign = { code: BLOOD_PRESSURE_PANEL.code, samples: [{ timeMs, values, claimedMs: null }] };
-  return timeMs > untilMs ? [] : [recordOf(name, 'blood-pressure-cuff', sign, 'spot', source)];
+  const isDue = timeMs <= untilMs && timeMs > (source.sinceMs ?? -Infinity);
+  return isDue ? [recordOf(name, 'blood-pressure-cuff', sign, 'spot', source)] : [];
 }
 
 function recordOf(

@@ -218,7 +218,7 @@ async function playWearables(context: ScenarioContext, days: number): Promise<nu
         objects += count;
       }
       if (devices.some(({ silentDays }) => silentDays !== undefined)) return;
-      // These devices never send again, which would soon put each of them on a worklist.
+      // These devices send only when the clinic starts, which would soon put each of them on a worklist.
       await cast
         .client(doctorOf(plan, account))
         .alerts.setLimits(cast.id(account), { limits: {}, silenceHours: 0 }, { signal });

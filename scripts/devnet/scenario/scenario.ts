@@ -8,6 +8,7 @@ import { ScenarioCast } from './cast.ts';
 import { clinicAdministrators } from './clinic-people.ts';
 import { planClinic, requireClinicHomes } from './clinic-plan.ts';
 import { playClinic, type ClinicSizeOptions } from './play-clinic.ts';
+import { resumeDevices } from './resume-devices.ts';
 import { SCENARIOS, type DevnetPlan, type Scenario } from '../plan.ts';
 
 /** @throws UsageError for an unknown name */
@@ -39,7 +40,7 @@ export function requireHomes(scenario: Scenario, plan: DevnetPlan): void {
 }
 
 /**
- * Plays a scenario on a network that is ready. A devnet that already has it is left unchanged.
+ * Plays a scenario on a network that is ready. A devnet that already has it only gets new readings.
  *
  * @throws DevnetError `scenario-failed` if the network refuses a step; earlier steps are not undone
  */
@@ -54,7 +55,8 @@ export async function playScenario(
 ): Promise<void> {
   const { dataDir, plan, io, nowMs } = init;
   const played = requireDevnetState(dataDir).scenario;
-  if (played === scenario || played === 'clinic') return;
+  if (played === 'clinic') return await resumeDevices(init);
+  if (played === scenario) return;
   io.out(`scenario ${scenario}:\n`);
   const begun = performance.now();
   try {

@@ -204,6 +204,19 @@ describe('wearables', () => {
     expect(monthOf('demo').flatMap(({ keywords }) => keywords)).not.toContain('loinc:8480-6');
   });
 
+  it.each(['grace-okafor-wearable', 'tomasz-nowak-cuff'])(
+    '%s sends only what is new after a restart',
+    (name) => {
+      const later = { ...plan, ...IDS, nowMs: NOW_MS + 26 * HOUR_MS };
+      const before = deviceRecords(deviceNamed(name), { ...plan, ...IDS }, 1);
+      const after = deviceRecords(deviceNamed(name), { ...later, sinceMs: NOW_MS }, 3);
+      const whole = deviceRecords(deviceNamed(name), later, 3).flatMap(timesOf);
+      expect(after.flatMap(timesOf)).toEqual(whole.filter((timeMs) => timeMs > NOW_MS));
+      const nonces = [...before, ...after].map(({ nonce }) => String(nonce));
+      expect(new Set(nonces).size).toBe(nonces.length);
+    },
+  );
+
   it('leaves a gap for charging the watch, and keeps every reading within its day', () => {
     const times = timesOf(monthOf('demo')[0]!);
     const gaps = times.slice(1).map((time, i) => time - (times[i] ?? 0));
