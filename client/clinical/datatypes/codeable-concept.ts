@@ -284,18 +284,6 @@ export const conceptExtensions = (concept: unknown, url: RegExp): JsonObject[] =
     .flatMap(({ extension }) => objectsOf(extension))
     .filter((extension) => url.test(textOf(extension['url']) ?? ''));
 
-/** Removes the extensions that `conceptExtensions` finds. */
-export function withoutConceptExtensions(concept: unknown, url: RegExp): unknown {
-  const found = conceptExtensions(concept, url);
-  if (!isObject(concept) || found.length === 0) return concept;
-  const without = ({ extension, ...rest }: JsonObject): JsonObject => {
-    const kept = objectsOf(extension).filter((one) => !found.includes(one));
-    return kept.length === 0 ? rest : { ...rest, extension: kept };
-  };
-  const coding = objectsOf(concept['coding']).map(without);
-  return { ...without(concept), ...(coding.length > 0 && { coding }) };
-}
-
 export const LATERALITY_URL = /(?:lateral|side|seite|BodySite-Qualifier)[^/]*$/i;
 
 /** The laterality given in a concept's extensions. */

@@ -7,7 +7,7 @@ import { ENGLISH_DISPLAY_MESSAGES } from '../wording/english.ts';
 import { renderPhrase } from '../wording/phrase.ts';
 import { authorshipOf, withAuthorship } from '../identity/authorship.ts';
 import { originOf, withOrigin } from '../identity/origin.ts';
-import { withoutFalseClaim } from '../identity/own-statement.ts';
+import { withoutFalseClaim } from '../identity/others-wishes.ts';
 import { referencesIn } from '../identity/reference.ts';
 import { at, isObject, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { SummaryEntry } from './ips-composition.ts';

@@ -3,7 +3,7 @@
  * or allergy is resolved or refuted.
  */
 import { hasPassed, isAhead } from '../datatypes/clock.ts';
-import { withoutConceptExtensions } from '../datatypes/codeable-concept.ts';
+import { withoutConceptExtensions } from './concept-extensions.ts';
 import { durationMs } from '../datatypes/duration.ts';
 import { metaWithSourceMark } from '../identity/not-at-source.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';

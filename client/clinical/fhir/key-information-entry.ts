@@ -1,11 +1,7 @@
 import { at, codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { dayOn } from '../datatypes/clock.ts';
-import {
-  conceptExtensions,
-  conceptName,
-  LATERALITY_URL,
-  withoutConceptExtensions,
-} from '../datatypes/codeable-concept.ts';
+import { conceptExtensions, conceptName, LATERALITY_URL } from '../datatypes/codeable-concept.ts';
+import { withoutConceptExtensions } from './concept-extensions.ts';
 import { dosageText } from '../datatypes/dosage.ts';
 import { timingPhrases } from '../datatypes/timing.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';

@@ -2,7 +2,6 @@
  * A patient's own statements. A code in the resource says that it is one, but anybody can write that code, so only
  * its authorship makes it hers.
  */
-import { RESTRICTED_LABEL } from '../cda/confidentiality.ts';
 import { codingsOf, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { authorshipOf, isClinicianKind, type AuthorKind } from './authorship.ts';
 import { claimedAuthorOf } from './origin.ts';
@@ -33,7 +32,7 @@ export function speakerOf(resource: unknown): AuthorKind | 'file' {
 export const isBySomebodyElse = (resource: unknown): boolean =>
   !['patient', 'file'].includes(speakerOf(resource));
 
-const DIRECTIVE_CODING = {
+export const DIRECTIVE_CODING = {
   system: 'http://terminology.hl7.org/CodeSystem/consentcategorycodes',
   code: 'acd',
 };
@@ -46,7 +45,6 @@ export const OWN_WISHES = {
   coding: [DIRECTIVE_CODING, OWN_STATEMENT_CODING],
   text: 'Patient’s own statement, not a clinician’s order',
 };
-const OTHERS_WISHES = { coding: [DIRECTIVE_CODING], text: 'Wishes, not written by the patient' };
 export const LIVING_WILL_PREFIX = 'Living will: ';
 export const DONATION_WISHES = { yes: 'Wishes to donate organs', no: 'Does not wish to donate organs' };
 
@@ -66,7 +64,7 @@ export function ownWishesOf({ category, provision }: JsonObject): OwnWishes | un
   return isWhole && hasOwnStatementCode(category) ? { will, donation } : undefined;
 }
 
-const isOwnCategory = (concept: JsonObject): boolean =>
+export const isOwnCategory = (concept: JsonObject): boolean =>
   hasOwnStatementCode(concept) || concept['text'] === OWN_WISHES.text;
 
 /** Whether a Consent calls itself the patient's own statement, whatever it provides. */
@@ -82,32 +80,4 @@ export function rewordsOwnWishes(before: Resource | undefined, after: JsonObject
   if (hers === undefined || after['status'] === 'entered-in-error') return false;
   const next = ownWishesOf(after);
   return next?.will !== hers.will || next.donation !== hers.donation;
-}
-
-/** Takes the patient's name off wishes that somebody else wrote, for readers who cannot check the author. */
-export const withoutFalseClaim = (resource: Resource): Resource =>
-  claimsOwnWishes(resource) && isBySomebodyElse(resource) ? disclaimed(resource) : resource;
-
-/**
- * Somebody else's rewording of her wishes, as a new entry that stands beside hers. It does not take her date.
- * @param isWithheld whether hers is kept out of shares, as a new version would be
- */
-export function separateWishes(reworded: Resource, hers: Resource, isWithheld: boolean): Resource {
-  const { id: _id, meta, text: _text, dateTime, ...rest } = disclaimed(reworded);
-  const security = isWithheld ? [RESTRICTED_LABEL] : objectsOf(meta)[0]?.['security'];
-  return {
-    ...rest,
-    ...(security !== undefined && { meta: { security } }),
-    ...(dateTime !== undefined && dateTime !== hers['dateTime'] && { dateTime }),
-  };
-}
-
-function disclaimed({ performer: _performer, ...consent }: Resource): Resource {
-  const others = objectsOf(consent['category']).filter((one) => !isOwnCategory(one));
-  const hasOwnRule = objectsOf(consent['policyRule']).some(isOwnCategory);
-  return {
-    ...consent,
-    category: [OTHERS_WISHES, ...others],
-    ...(hasOwnRule && { policyRule: { text: OTHERS_WISHES.text } }),
-  };
 }

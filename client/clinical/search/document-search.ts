@@ -6,7 +6,7 @@
 import { documentWordsText } from '../fhir/document-index.ts';
 import { keywordsOf, type KeywordContext } from './keywords.ts';
 import { wordsOf } from '../wording/tokenizer.ts';
-import { messageTextOf } from '../fhir/communication.ts';
+import { messageTextOf } from '../fhir/message-text.ts';
 import { attachedText } from '../datatypes/attached-text.ts';
 import { isConvertedOriginal } from '../codes/hl7-names.ts';
 import { isObject, objectsOf, resourceTypeOf, textOf } from '../resource.ts';

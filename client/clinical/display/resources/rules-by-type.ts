@@ -33,7 +33,7 @@ import { choiceText, notesPhrase } from '../../datatypes/value.ts';
 import { fastingPhrase } from '../../meaning/specimen.ts';
 import { isEnteredInError, type RecordContext } from '../../meaning/record-context.ts';
 import { hasOnlyKnownModifiers, isDoNotPerform } from '../../meaning/status.ts';
-import { NOTIFICATION } from '../../fhir/communication.ts';
+import { NOTIFICATION } from '../../fhir/message-text.ts';
 import { parseReference } from '../../identity/reference.ts';
 import { appliedRequestOf, isStated } from '../../identity/stated-details.ts';
 
