@@ -161,7 +161,7 @@ function drugOf(resource: JsonObject, context: RecordContext): Product {
     code === undefined ? medication : { ...medication, code },
     from,
     context,
-    label === NOT_IN_SUMMARY ? undefined : label,
+    label === NOT_IN_SUMMARY || isPlaceholder(textOf(label) ?? '') ? undefined : label,
   );
 }
 
