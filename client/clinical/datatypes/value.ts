@@ -212,9 +212,13 @@ export function choiceText(part: JsonObject, element: string, language: string):
   return '';
 }
 
+/** A note's text. Belgian and genomic reports code its subject in an extension, without which "No" means nothing. */
+function notePhrase(note: unknown): Phrase {
+  const text = commentText(isObject(note) ? note['text'] : note);
+  const subject = conceptName(at(note, 'extension', 'valueCodeableConcept'), 'en');
+  return text && subject ? [subject, ': ', text] : text;
+}
+
 /** The free-text notes attached to a finding. */
 export const notesPhrase = (notes: unknown): Phrase =>
-  joinPhrases(
-    uniquePhrases([notes].flat().map((note) => commentText(isObject(note) ? note['text'] : note))),
-    '; ',
-  );
+  joinPhrases(uniquePhrases([notes].flat().map(notePhrase)), '; ');
