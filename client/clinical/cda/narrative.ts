@@ -58,6 +58,9 @@ const BODY = 'ClinicalDocument/component/nonXMLBody/text';
 /** Searches for a fault, because a pattern that repeats over megabytes can overflow the stack. */
 const NOT_BASE64 = /^$|^=|[^A-Za-z0-9+/=]|=[^=]|===/;
 
+/** SNOMED CT's code for the role of a drug's vehicle, such as "Aerosol". */
+const DRUG_VEHICLE = '412307009';
+
 const isRow = (name: string): boolean => name === 'item' || name === 'tr';
 const isStatement = (name: string): boolean => name === 'observation' || name === 'substanceAdministration';
 
@@ -91,6 +94,8 @@ class NarrativeReader {
   #isRestricted = false;
   /** Whether the outermost open observation or drug is negated. */
   #isNegated = false;
+  /** Whether the last participant is a drug's vehicle. */
+  #isVehicle = false;
   #person = '';
   #file = { contentType: '', data: '' };
   /** The open section text or entry, and its depth. */
@@ -153,7 +158,10 @@ class NarrativeReader {
       this.#isNegated = said('negationInd') === 'true';
       section.negated[entry] ??= this.#isNegated;
     }
-    const isSubstance = name === 'code' && (parent === 'playingEntity' || parent === 'manufacturedMaterial');
+    if (name === 'participant' || isStatement(name)) this.#isVehicle = false;
+    if (name !== 'code') return;
+    if (parent === 'participantRole') this.#isVehicle = said('code') === DRUG_VEHICLE;
+    const isSubstance = parent === 'manufacturedMaterial' || (parent === 'playingEntity' && !this.#isVehicle);
     if (!isSubstance || this.#isNegated) return;
     section.negated[entry] = false;
     if (said('nullFlavor') === '' && said('displayName') !== '') section.substances.add(said('displayName'));

@@ -240,6 +240,15 @@ describe('the coded entries of a CDA section', () => {
     expect(redOf(text + entry(denied) + subsection) !== '').toBe(isRed);
   });
 
+  it('add a drug, but not its vehicle', () => {
+    const drug = `<substanceAdministration><participant><participantRole><code code="412307009"/>
+      <playingEntity><code displayName="Aerosol"/></playingEntity></participantRole></participant>
+      <consumable><manufacturedMaterial><code displayName="Albuterol"/></manufacturedMaterial></consumable>
+      </substanceAdministration>`;
+    const document = cda('See below', 'Medications').replace('</text>', `</text><entry>${drug}</entry>`);
+    expect(extractCdaNarrative(document).sections[0].substances).toEqual(['Albuterol']);
+  });
+
   it('add no name that is only punctuation', () => {
     expect(redOf(`<text>Egg</text>${entry(allergy('????', false))}`)).not.toContain('?');
   });
