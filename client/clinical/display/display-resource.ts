@@ -16,6 +16,7 @@ import type { ResourceDisplay } from './types.ts';
 import { createRecordContext, isEnteredInError, type RecordContext } from '../meaning/record-context.ts';
 import { hasOnlyKnownModifiers, isDoNotPerform, statusRuleOf } from '../meaning/status.ts';
 import { selfReportWarning } from '../meaning/self-reported.ts';
+import { lacksSubstance } from './resources/allergy.ts';
 import { needsNarrative } from './resources/rule.ts';
 import { displayRuleFor } from './resources/rules-by-type.ts';
 import { choiceText, notesPhrase } from '../datatypes/value.ts';
@@ -127,7 +128,8 @@ export function displayResource(
   const named = (isNameless ? besideOf(json) : undefined) ?? draft.statement;
   const more =
     (needsNarrative(json) && !(isEmptyPhrase(draft.statement) && isEmptyPhrase(draft.value))) ||
-    isStandIn(named)
+    isStandIn(named) ||
+    (draft.kind === 'allergy' && lacksSubstance(named))
       ? narrativeText(json['text'])
       : '';
   const statement = isEmptyPhrase(named) ? (nonEmptyText(resourceTypeText(json)) ?? '') : named;

@@ -107,6 +107,13 @@ export function allergySubstance(allergy: JsonObject, language: string): Phrase 
     : joinPhrases([name, substances], ': ');
 }
 
+const KIND_OF_ALLERGY =
+  /^(?:\W*\b(?:allerg(?:y|ies|ic)|intolerance|hypersensitivity|propensity|adverse|reactions?|to|an?|drugs?|medications?|medicines?|foods?|substances?|other|unknown|unspecified)\b)+\W*$/i;
+
+/** Whether an allergy's name lacks its substance, as "Drug allergy" does. Only its free text can name that. */
+export const lacksSubstance = (name: Phrase): boolean =>
+  typeof name === 'string' ? KIND_OF_ALLERGY.test(name) : 'word' in name && name.word === 'unnamed';
+
 /** "Unconfirmed", or the source's own words for a verification status that we do not know. */
 export function allergyDoubt(allergy: JsonObject, language: string): Phrase {
   const { verification, course } = allergyStanding(allergy, language);

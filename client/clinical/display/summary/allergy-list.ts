@@ -4,7 +4,7 @@ import type { RecordContext } from '../../meaning/record-context.ts';
 import { identityWarnings } from '../identity-warnings.ts';
 import { headPhrase } from '../line.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../../wording/phrase.ts';
-import { allergyDoubt, allergyRiskRank, worstReactions } from '../resources/allergy.ts';
+import { allergyDoubt, allergyRiskRank, lacksSubstance, worstReactions } from '../resources/allergy.ts';
 import {
   comparable,
   contentPhrase,
@@ -61,7 +61,10 @@ export function buildAllergyList(entries: readonly Entry[], sourcesOf: SourceNam
   return { items, omitted: omitted.map((entry) => omit(entry)) };
 }
 
-/** The short form for the banner: the substance, its risk, how certain it is, and each entry's worst reactions. */
+/**
+ * The short form for the banner: the substance, its risk, how certain it is, and each entry's worst reactions.
+ * If the name lacks the substance, the notes stand in for it.
+ */
 export function shortAllergyPhrase(main: Item, context: RecordContext): Phrase {
   const entries = ownEntries(main).filter((entry) => isCurrent(entry) || !mayBeOtherPatient(entry.resource));
   const current = entries.filter(isCurrent);
@@ -87,7 +90,8 @@ export function shortAllergyPhrase(main: Item, context: RecordContext): Phrase {
     disputed,
   ]);
   const reactions = distinctPhrases(current.flatMap(({ resource }) => worstReactions(resource, context)));
-  const aside = joinPhrases([risk, joinPhrases(reactions, '; ')], ': ');
+  const notes = lacksSubstance(name) ? distinctPhrases(current.map(({ display }) => display.note)) : [];
+  const aside = joinPhrases([risk, joinPhrases([...notes, ...reactions], '; ')], ': ');
   const isUnnamed = comparable(name) === comparable(keyedPhrase('unnamed'));
   return [isUnnamed ? keyedPhrase('unnamed-allergy') : name, isEmptyPhrase(aside) ? '' : [' (', aside, ')']];
 }

@@ -22,3 +22,16 @@ it('keeps an allergy whose clinical status calls it an error, and says so', () =
     'Latex (Entered in error)',
   );
 });
+
+const note = [{ text: 'Penicillin, as a child' }];
+const text = { status: 'generated', div: '<div>Penicillin, as a child</div>' };
+
+it.each([
+  [{ code: { text: 'Drug allergy' }, note }, true],
+  [{ code: { text: 'Allergy to substance' }, text }, true],
+  [{ code: undefined, note }, true],
+  [{ code: undefined, text }, true],
+  [{ code: { text: 'Allergy to amoxicillin' }, note }, false],
+])('shows the free text only if the name lacks the substance: %j', (members, isShown) => {
+  expect(banner(members).includes('Penicillin, as a child')).toBe(isShown);
+});
