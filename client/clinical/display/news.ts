@@ -1,3 +1,4 @@
+import { xmlAttachments } from '../cda/attached-cda.ts';
 import type { Resource } from '../resource.ts';
 import type { RecordContext } from '../meaning/record-context.ts';
 import type { Phrase } from '../wording/phrase.ts';
@@ -12,5 +13,10 @@ const NOTE_LENGTH_MAX = 600;
 export function newsPhrase(resource: Resource, context: RecordContext): [head: Phrase, value: Phrase] {
   const display = displayResource(resource, context);
   const excerpt = display.standing === 'void' ? '' : noteExcerpt(resource, context, NOTE_LENGTH_MAX);
-  return [headPhrase(display), excerpt || notedValuePhrase(display)];
+  const value = excerpt || notedValuePhrase(display);
+  // One line cannot hold a letter's tables, or say which of their medicines have been stopped since.
+  const hasTables =
+    resource.resourceType === 'DocumentReference' &&
+    (xmlAttachments(resource).length > 0 || (excerpt === '' && JSON.stringify(value).includes(' | ')));
+  return [headPhrase(display), hasTables ? '' : value];
 }

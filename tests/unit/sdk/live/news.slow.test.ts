@@ -181,3 +181,13 @@ it('costs the same with more patients, and keeps the charts beyond its limit for
   expect(textsOf(await alice.news.list({ limit: 4 }))).toHaveLength(6);
   expect(await costOfOneChange()).toBeLessThanOrEqual(before + 3);
 });
+
+it('names an imported letter without quoting its tables', async () => {
+  const { maria, alice } = await openClinic();
+  const letter = `<ClinicalDocument xmlns="urn:hl7-org:v3"><title>Discharge letter</title>
+    <component><structuredBody><component><section><title>Medications</title><text><table><tbody>
+    <tr><td>Warfarin</td><td>5 mg</td></tr>
+    </tbody></table></text></section></component></structuredBody></component></ClinicalDocument>`;
+  await alice.chart({ patient: maria.keys.id }).import(new File([letter], 'letter.xml'));
+  expect(textsOf(await maria.news.list())).toEqual(['Discharge letter']);
+});
