@@ -6,6 +6,7 @@ import { keyedPhrase, type Phrase } from '../wording/phrase.ts';
 import { authorshipOf } from './authorship.ts';
 import { sourceNameOf } from './origin.ts';
 import { isAccountReference, resourceKeyOf } from './reference.ts';
+import { mayBeOtherPatient } from './undone-merge.ts';
 import { writtenMs } from './versions.ts';
 
 /** The extension that names an element which somebody typed. A removed value is therefore not a gap. */
@@ -53,6 +54,27 @@ export function withGapsFilled(own: Resource, newestFirst: readonly Resource[]):
   if (isStated(own, 'telecom')) filled['telecom'] = union(own['telecom'], furtherContacts(own, source));
   return filled as Resource;
 }
+
+/**
+ * Gives a Patient without a phone number or an address those of the newest import that has one, unless somebody removed
+ * hers. Many sources do not date their Patient, or send only her name.
+ */
+export function withContacts(shown: Resource, newestFirst: readonly Resource[]): Resource {
+  let result = shown;
+  for (const [element, has] of Object.entries(CONTACTS)) {
+    const source = newestFirst.find(
+      (one) => has(one) && authorshipOf(one)?.isImported && !mayBeOtherPatient(one),
+    );
+    if (source && !has(shown) && !isStated(shown, element))
+      result = { ...result, [element]: objectsOf([shown[element], source[element]].flat()) };
+  }
+  return result;
+}
+
+const CONTACTS = {
+  telecom: ({ telecom }: Resource) => objectsOf(telecom).some(({ system }) => system === 'phone'),
+  address: ({ address }: Resource) => address !== undefined,
+};
 
 /** The contacts of a source that a typed phone number does not replace: email addresses, and a further number at work. */
 function furtherContacts(own: Resource, source: Resource): JsonObject[] {

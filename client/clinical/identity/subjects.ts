@@ -19,6 +19,7 @@ import {
   deathDispute,
   isStated,
   lastSavedPatient,
+  withContacts,
   withGapsFilled,
   withKnownDeath,
 } from './stated-details.ts';
@@ -101,7 +102,8 @@ export class Subjects {
       own && (isStated(own) || authorshipOf(newest)?.isImported) ? withGapsFilled(own, current) : newest;
     // A feed may have written a death into an imported Patient, of which that source's next version knows nothing.
     const standing = same.filter((one) => current.includes(one) || isOwnLastVersion(one, people));
-    this.details = shown && standing.length > 0 ? withKnownDeath(shown, standing) : shown;
+    this.details =
+      shown && standing.length > 0 ? withKnownDeath(withContacts(shown, current), standing) : shown;
     this.deathDispute = deathDispute(standing);
     for (const one of hers) if (resourceKeyOf(one) !== undefined) this.#knowing.add(this.#sourceOf(one));
     for (const one of all)

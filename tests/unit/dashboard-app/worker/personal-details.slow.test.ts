@@ -207,6 +207,23 @@ it('fills a gap from the current version of an undated Patient', async () => {
   expect(await banner()).toMatchObject({ contact: '0102' });
 });
 
+it.each<[string, object[]]>([
+  ['an undated import', [sentBy('a', {})]],
+  [
+    'an import before one without them',
+    [sentBy('a', {}, '2098-01-01'), sentBy('b', { telecom: undefined, address: undefined }, '2099-01-01')],
+  ],
+])('shows the phone and address of %s, until somebody removes them', async (name, files) => {
+  const { her, patient } = await newPatient(name);
+  const shown = async () =>
+    JSON.stringify(await recordCalls['record.getKeyInformation'](doctor, { patient }));
+  for (const file of files) await importPatient(her, '0100', file);
+  expect(await shown()).toMatch(/"contact":"0100"/);
+  expect(await shown()).toContain('1 Old Road');
+  await her.chart().setDetails({ phone: '', address: '' });
+  expect(await shown()).not.toMatch(/"contact":"0100"|1 Old Road/);
+});
+
 it('a new address hides no imported phone or death, and raises no doubt about her nickname', () => {
   const [email, phone] = [
     { system: 'email', value: 's@example.org' },
