@@ -8,6 +8,7 @@ import {
   isNotification,
   objectsOf,
   partyOf,
+  sentEarlier,
   textOf,
   type JsonObject,
 } from '#client/clinical';
@@ -58,11 +59,18 @@ export async function readThread(
       .slice(0, -count)
       .flat()
       .every((hit) => originalOf(hit).height <= answeredHeight);
-    const isEnough = limit === 'waiting' ? isSettled : messages.length >= limit;
+    const newest =
+      limit === 'waiting' ? messages : messages.toSorted((a, b) => sentMs(a) - sentMs(b)).slice(-limit);
+    // Copies of old messages may have been stored after recent ones. No message was sent after it was stored.
+    const [oldest] = newest;
+    const unopened = chains.at(-count - 1)?.[0];
+    const hasNewest =
+      !oldest || !unopened || sentMs(oldest) >= Math.min(oldest.first.timeMs, originalOf(unopened).timeMs);
+    const isEnough = limit === 'waiting' ? isSettled : messages.length >= limit && hasNewest;
     if (!isEnough && count < chains.length) continue;
     const ids = unanswered.map((one) => sentAs(one).recordId);
     const dismissals = ids.length === 0 ? [] : await client.alerts.acknowledgements(ids, options);
-    const shown = limit === 'waiting' ? messages : messages.slice(-limit);
+    const shown = messages.filter((one) => newest.includes(one));
     return {
       messages: shown,
       waiting: unanswered.filter((_, i) => !dismissals[i]),
@@ -75,6 +83,12 @@ export async function readThread(
 
 /** The record that holds a message's text. A patient who changes her message is waiting again. */
 export const sentAs = ({ own }: AuthoredEntry): ReturnType<typeof originalOf> => originalOf(own.record.hit);
+
+/** The time at which a conversation shows a message. Only a clinician's copy stands at its own date. */
+function sentMs({ first, own, isByClinician }: AuthoredEntry): number {
+  const sent = isByClinician ? sentEarlier(own.resource, first.timeMs) : undefined;
+  return sent === undefined ? first.timeMs : Date.parse(sent);
+}
 
 function isMessage({ resource: current, own, isByClinician }: AuthoredEntry): boolean {
   // A patient's message can be withdrawn only by its author or a doctor.

@@ -98,6 +98,11 @@ it('lets a copied message answer only what it names, and shows it at its own dat
     'undated',
   ]);
   expect(messages[2].timeMs).toBe(Date.parse('2019-05-02T10:00:00Z'));
+  const newest = await gp.messages.conversation({ patient }, { limit: 2 });
+  expect([newest.messages.map(({ text }) => text), newest.older]).toEqual([
+    ['Chest pain since Monday', 'undated'],
+    3,
+  ]);
 
   // The server cannot tell a reply from a copy, however recent its date is.
   for (const sent of [now().slice(0, 10), now()]) await hospital.create(letter('posted', { sent }));
