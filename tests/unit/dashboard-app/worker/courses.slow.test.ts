@@ -162,8 +162,9 @@ it.each([
   ['alice', 'alice dose 50, alice dose 75, maria edit 10, alice reject', 'started, changed 50, changed 75'],
   ['maria', 'maria dose 50, alice stop', 'started, changed 50, stopped'],
   ['alice', 'alice edit 100', 'started 100'],
-  ['alice', 'alice dose 50, alice dose 1000, alice edit 100', 'started, partial'],
-  ['alice', 'alice dose 50, alice stop, alice resume', 'started, partial'],
+  ['alice', 'alice dose 50, alice dose 1000, alice edit 100', 'started, changed 50, partial'],
+  ['alice', 'alice dose 50, alice stop, alice resume', 'started, changed 50, partial'],
+  ['alice', 'alice dose 500, alice stop, alice resume, alice edit 50', 'started, partial'],
   ['alice', 'alice dose 500, alice edit 50, alice dose 75', 'started, changed 75, partial'],
 ])('marks only doses that held, for a medicine from %s after: %s', async (writer, steps, expected) => {
   expect(await marksAfter(writer, steps)).toBe(expected);

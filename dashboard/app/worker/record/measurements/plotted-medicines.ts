@@ -1,7 +1,15 @@
 /** The medicines that accompany a plot: the current list, and the days on which one started, changed or stopped. */
 import { DAY_MS, localStartMs, whenOf, type When } from '#base';
 import { toHex } from '#crypto';
-import { changeOf, isByClinician, medicineEvents, wasChanged, type MedicineEvent } from '#client/clinical';
+import {
+  at,
+  changeOf,
+  isByClinician,
+  medicineEvents,
+  wasChanged,
+  type JsonObject,
+  type MedicineEvent,
+} from '#client/clinical';
 import {
   buildDisplayContext,
   isReplaced,
@@ -85,8 +93,8 @@ export async function getPlottedMedicines(
 }
 
 /**
- * The changes of dose that later changes have replaced. An edit that overwrites a change ends the search, because it
- * corrects what came before.
+ * The changes of dose that later changes have replaced. An edit that gives another dose corrects the last change,
+ * which is then left out.
  */
 async function earlierDoses(
   chart: ChartAccess,
@@ -99,14 +107,25 @@ async function earlierDoses(
   const first = versions.findLastIndex((one) => isByClinician(resourceOf(one)));
   const held = versions.filter((one, i) => i === 0 || i > first || isByClinician(resourceOf(one)));
   const doses: { date: string; dose: string }[] = [];
+  const corrected = new Set<string>();
+  /** The edit that overwrote a change, until the search reaches the dose before it. */
+  let edit: JsonObject | undefined;
+  let hasEdit = false;
   for (const version of held) {
     const resource = resourceOf(version);
     const change = changeOf(resource);
-    if (change === undefined) return { doses, isWhole: version.hit.timeMs < fromMs || !wasChanged(resource) };
-    const { action, date, dose = '' } = change;
-    if (action === 'dose' && version !== current) doses.unshift({ date, dose });
+    if (change === undefined) {
+      if (version.hit.timeMs < fromMs || !wasChanged(resource)) break;
+      edit ??= resource;
+      hasEdit = true;
+    }
+    if (change?.action !== 'dose') continue;
+    const { date, dose = '' } = change;
+    if (edit && doseOf(edit) !== dose) corrected.add(date + dose);
+    edit = undefined;
+    if (version !== current && !corrected.has(date + dose)) doses.unshift({ date, dose });
   }
-  return { doses, isWhole };
+  return { doses, isWhole: isWhole && !hasEdit };
 }
 
 /** An entry's versions, newest first, back to the first that precedes `fromMs` or every change. */
@@ -134,5 +153,8 @@ async function openChangedVersions(
   }
   return { versions, isWhole: false };
 }
+
+const doseOf = ({ dosage, dosageInstruction }: JsonObject): unknown =>
+  at(dosage ?? dosageInstruction, 'text');
 
 const resourceOf = (record: OpenedRecord) => parseRecordResource(record) ?? {};
