@@ -49,7 +49,8 @@ it.each([
   ['a device that has measured only twice', every(DAY_MS, 2), 5 * DAY_MS, '5 days old'],
   ['a weekly scale after a holiday', SCALE, 20 * DAY_MS, undefined],
   ['that scale after a month', SCALE, 30 * DAY_MS, '30 days old'],
-  ['a device that has measured only once', [0], 30 * DAY_MS, undefined],
+  ['a device with one reading, of this week', [0], 3 * DAY_MS, undefined],
+  ['a device with one reading, of last month', [0], 30 * DAY_MS, '30 days old'],
 ])('judges %s by its own interval', async (_, beforeMs, ageMs, expected) => {
   await showStrip(beforeMs, ageMs);
   expect(mark()).toBe(expected);
