@@ -2,6 +2,7 @@
 import { equalBytes } from '#crypto';
 import { deviceStreamOf, isCurrentListEntry, isEnteredInError, withoutReinstatedTag } from '#client/clinical';
 import { isListEntry, isServerWrite, objectsOf, rewordsOwnWishes, separateWishes } from '#client/clinical';
+import { claimsOwnWishes, isObject, isStaffEntry, unmarkStaffEntry, type JsonObject } from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
 import type { Act, SubmissionKey } from '../network/submission-key.ts';
 import type { CallOptions } from '../network/transport/call-options.ts';
@@ -14,11 +15,12 @@ import {
   type FilingOptions,
   type ResourceInput,
 } from '../records/store/resources.ts';
+import { fitKeywords } from '../records/store/placement.ts';
 import type { UploadedRecord, UploadRecord } from '../records/store/seal-and-upload.ts';
 import { tryParseResource } from '../records/store/resource-record.ts';
 import { isWithheld } from '../records/marks/marks.ts';
 import type { OpenedRecord } from '../records/store/open-record.ts';
-import { isReplaced, parseRecordResource } from '../records/store/versions.ts';
+import { isReplaced, parseRecordResource, withRepeatKeywords } from '../records/store/versions.ts';
 import { throwUnreachable } from '../network/transport/on-demand.ts';
 import type { ChartClient } from './chart-client.ts';
 
@@ -107,7 +109,8 @@ async function writeVersion(
 ): Promise<UploadedRecord> {
   const { key, input, ...options } = given;
   const patient = await patientToTreat(context, options);
-  const edited = asEdit(withoutReinstatedTag(resource), context.now());
+  const ordered = await asDoctorsOrder(context, id, withoutReinstatedTag(resource), options);
+  const edited = asEdit(ordered, context.now());
   const { records } = await prepareResource(context.client, edited, { ...options, patient }, async () =>
     parseRecordResource(await context.records.get(id, options)),
   );
@@ -125,7 +128,7 @@ async function writeVersion(
       ? await (await loadReadingCopies()).retractionsOfCopies(context, id, options)
       : [];
     // The entry goes last, so that a repetition still finds it current.
-    const versions = [...copies, ...records.map((record) => ({ ...record, amends: before.hit }))];
+    const versions = [...copies, ...records.map((record) => asVersion(context, record, before))];
     const written = await upload(versions);
     for (const [i, { amends }] of copies.entries())
       await noteNewVersion(context, amends, onlyRecord(written.slice(i)), options);
@@ -150,7 +153,45 @@ async function besideOwnWishes(
   if (!hers || !reworded || !rewordsOwnWishes(hers, reworded)) return undefined;
   const marks = await client.records.marks({ patient }, options);
   const separate = separateWishes(reworded, hers, isWithheld(marks, before.hit.recordId));
-  return (await prepareResource(client, separate, { ...options, patient }, async () => hers)).records;
+  // `createResource` passes its `amends` on.
+  const { records } = await prepareResource(client, separate, { ...options, patient }, async () => hers);
+  return records.map(({ amends: _amends, ...one }) => one);
+}
+
+/** Whether two versions differ in one of the chosen members. */
+const differIn = (a: JsonObject, b: JsonObject, members: RegExp): boolean =>
+  Object.keys({ ...a, ...b }).some(
+    (name) => members.test(name) && JSON.stringify(a[name]) !== JSON.stringify(b[name]),
+  );
+
+/** Links a record to the version that it replaces. Wishes that only gain or lose a tag stay their author's statement. */
+function asVersion({ client }: ChartContext, record: UploadRecord, before: OpenedRecord): UploadRecord {
+  const amends = before.hit;
+  const old = parseRecordResource(before);
+  const isTagged =
+    old && claimsOwnWishes(old) && !differIn(old, tryParseResource(record) ?? {}, /^(?!meta$)/);
+  if (!isTagged) return { ...record, amends };
+  const keywords = withRepeatKeywords(record.keywords, before, { signer: client.keys.id, amends });
+  return { ...record, amends, keywords: fitKeywords(keywords, 1) };
+}
+
+export const isDoctor = async ({ client }: ChartContext, options: CallOptions): Promise<boolean> =>
+  (await client.people.find(client.keys.id, options))?.role === 'doctor';
+
+/** The members that say what a prescription orders. */
+const ORDER_MEMBERS = /^(?:status$|intent|doNotPerform|medication|dosage|dispenseRequest|lens)/;
+
+/** Makes a prescription that staff entered a doctor's own, if she changes what it orders. A note or a tag does not. */
+async function asDoctorsOrder(
+  context: ChartContext,
+  id: Uint8Array,
+  resource: ResourceInput,
+  options: CallOptions,
+): Promise<ResourceInput> {
+  if (!isObject(resource) || !isStaffEntry(resource)) return resource;
+  const before = parseRecordResource(await context.records.get(id, options)) ?? resource;
+  const isHers = differIn(before, resource, ORDER_MEMBERS) && (await isDoctor(context, options));
+  return isHers ? unmarkStaffEntry(resource) : resource;
 }
 
 const loadReadingCopies = () => import('./reading-copies.ts').catch(throwUnreachable);

@@ -65,6 +65,12 @@ it.each([
     async ({ chartOf, entry, will }) => (await chartOf('alice')).update(entry, { ...will, ...GIVE_BLOOD }),
   ],
   [
+    'a resource that amends it',
+    'doctor',
+    async ({ world, patient, entry, will }) =>
+      (await world.as('alice')).createResource({ ...will, ...GIVE_BLOOD }, { patient, amends: entry }),
+  ],
+  [
     'an import with her id',
     'doctor',
     async ({ chartOf, will }) => (await chartOf('alice')).import(bundle({ ...will, ...GIVE_BLOOD })),
@@ -121,6 +127,18 @@ it.each([
   const claims = entry.slice(1).map((one) => JSON.stringify(one.resource));
   expect(claims.filter((one) => one.includes('own statement'))).toEqual([HERS]);
   expect(new Set(await scene.news())).toEqual(new Set([`directive ${kind}`]));
+});
+
+it('keeps her will her own statement if a doctor only tags it, but not if he redates it', async () => {
+  using scene = await openScene();
+  const { world, patient, entry, will, chartOf } = scene;
+  const doctors = await chartOf('alice');
+  const read = async () => await linesOf((await world.fresh('alice')).chart({ patient }));
+  const tag = (code) => ({ ...will, meta: { tag: [{ code }] } });
+  const tagged = await doctors.update(await doctors.update(entry, tag('seen')), tag('filed'));
+  expect(await read()).toEqual([HERS]);
+  await doctors.update(tagged, { ...will, dateTime: '2020-01-01' });
+  expect(await read()).toEqual([expect.stringContaining('changed by a doctor')]);
 });
 
 it('names the writer of a version by release 0.8.0', async () => {

@@ -170,3 +170,30 @@ it.each([
   expect(line).toContain('10 mg');
   expect([line.includes('by staff'), resource.reportedBoolean]).toEqual([isByStaff, reportedBoolean]);
 });
+
+it.each([
+  ['stops', (chart, entry) => chart.stopMedication(entry), false],
+  [
+    'rewrites',
+    (chart, entry) => chart.update(entry, { ...entry.resource, dosageInstruction: [{ text: '1 mg' }] }),
+    false,
+  ],
+  [
+    'comments on',
+    (chart, entry) => chart.update(entry, { ...entry.resource, note: [{ text: 'Why?' }] }),
+    true,
+  ],
+])('a doctor %s a nurse’s prescription', async (act, change, isByStaff) => {
+  const [{ patient }] = written;
+  const medicationCodeableConcept = { text: `Drug that she ${act}` };
+  const order = { resourceType: 'MedicationRequest', status: 'active', intent: 'order' };
+  await nightNurse.createResource({ ...order, medicationCodeableConcept }, { patient });
+  const chart = consultant.chart({ patient });
+  const read = async () =>
+    (await chart.search({ type: 'MedicationRequest' })).entries.find(
+      (one) => one.resource.medicationCodeableConcept.text === medicationCodeableConcept.text,
+    )!;
+  await change(chart, await read());
+  const line = renderDisplayLine(displayResource((await read()).resource), ENGLISH_DISPLAY_MESSAGES);
+  expect(line.includes('by staff')).toBe(isByStaff);
+});
