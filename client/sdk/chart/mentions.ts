@@ -5,8 +5,11 @@ import {
   categoryOf,
   codingsOf,
   displayResource,
+  drugKey,
   isDocument,
+  objectsOf,
   ownTextOf,
+  textOf,
   wordsOf,
 } from '#client/clinical';
 import { uniqueBy } from '../network/collections.ts';
@@ -79,10 +82,17 @@ function queriesFor(record: OpenedRecord, opened: readonly OpenedRecord[]): stri
   const resource = parseRecordResource(record);
   if (resource === undefined || isDocument(resource) || categoryOf(resource) === 'vital-signs') return [];
   const { statement } = displayResource(resource, buildDisplayContext(opened, undefined));
-  const codings = codingsOf(
-    resource['code'] ?? resource['medicationCodeableConcept'] ?? resource['vaccineCode'],
-  ).slice(0, NAMES_MAX);
-  const names = [ownTextOf(statement), ...codings.flatMap(({ display }) => display ?? [])].map((name) => {
+  // Other entries name a relative's disease, and not the whole line of a family history.
+  const diseases = objectsOf(resource['condition']).flatMap(({ code }) => objectsOf(code));
+  const concept = resource['code'] ?? resource['medicationCodeableConcept'] ?? resource['vaccineCode'];
+  const codings = [concept, ...diseases].flatMap((one) => codingsOf(one).slice(0, NAMES_MAX));
+  const written = [
+    ownTextOf(statement),
+    ...diseases.flatMap(({ text }) => textOf(text) ?? []),
+    ...codings.flatMap(({ display }) => display ?? []),
+  ];
+  const drugs = resource.resourceType.startsWith('Medication') ? written.map(drugKey) : [];
+  const names = [...written, ...drugs].map((name) => {
     // Other entries seldom repeat a qualifier, as in "Gout (disorder)", or a drug's strength.
     const bare = name
       .replaceAll(/\(.*?\)|\[.*?\]/g, '')

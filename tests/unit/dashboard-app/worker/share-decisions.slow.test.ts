@@ -43,6 +43,21 @@ it('lists the entries that name a withheld one and stay shared', async () => {
   };
   expect(await mentionsOf(entry)).toEqual(new Set([medicine, letter, twin].map(hex)));
   expect(await mentionsOf(medicine)).toEqual(new Set([hex(letter)]));
+
+  const visit = await maria.create(
+    note('Takes sertraline and estradiol. Her father had Huntington disease.'),
+  );
+  for (const resource of [
+    drug('Sertraline tablet 50 mg', 'daily'),
+    drug('Estradiol 25 micrograms', 'daily'),
+    {
+      resourceType: 'FamilyMemberHistory',
+      status: 'completed',
+      relationship: { text: 'Parent' },
+      condition: [{ code: { text: 'Huntington disease' } }],
+    },
+  ])
+    expect(await mentionsOf(await maria.create(resource))).toEqual(new Set([hex(visit)]));
 });
 
 it.each([
