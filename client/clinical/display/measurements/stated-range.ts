@@ -3,6 +3,13 @@ import { choiceText } from '../../datatypes/value.ts';
 import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { isEmptyPhrase, joinPhrases, type Phrase } from '../../wording/phrase.ts';
 
+/** The text of a result's only range, if it gives two bounds and only one has a number, which would read as an open range. */
+export function halfReadRange({ referenceRange }: JsonObject): string | undefined {
+  const [{ low, high, text } = {}, other] = objectsOf(referenceRange);
+  const isHalf = other === undefined && (low === undefined) !== (high === undefined);
+  return isHalf && /\d\s*(?:[-–—~]|to|bis|à)\s*[-+.]?\d/.test(textOf(text) ?? '') ? textOf(text) : undefined;
+}
+
 /**
  * A result's range in the laboratory's words. `scope` has its type, population, ages and remark, and is empty for
  * everybody's normal range. Of several ranges none is given, because each applies to a different population.
@@ -16,7 +23,7 @@ export function statedRange(
   const { low, high, type, appliesTo, age } = range;
   const text = textOf(range['text']) ?? '';
   const numbers = choiceText({ valueRange: { low, high } }, 'value', language);
-  const hasNumbers = !isEmptyPhrase(numbers);
+  const hasNumbers = !isEmptyPhrase(numbers) && halfReadRange(result) === undefined;
   if (!hasNumbers && text === '') return undefined;
   // Most texts only repeat the numbers and their unit.
   const hasRemark = /\p{L}{3}/u.test(text.replaceAll(textOf(at(low ?? high, 'unit')) ?? '', ''));

@@ -25,6 +25,17 @@ const result = (code: object, days: number, more: object) => ({
 });
 
 describe('laboratory results in the dashboard', () => {
+  it('shows a range as it was written if only one of its bounds could be read', async () => {
+    const patient = await registerAndApprove((await openClinic()).network, 'ines', 'patient');
+    const ranged = (name: string, range: object) =>
+      result({ text: name }, 1, { valueQuantity: { value: 2, unit: 'U/L' }, referenceRange: [range] });
+    await patient.createResource(ranged('Alpha', { low: { value: 0.4 }, text: '0.4 - 4.000' }));
+    await patient.createResource(ranged('Beta', { low: { value: 0.4 }, text: '>= 0.4' }));
+    const page = fakeWorkerContext(patient);
+    const { results } = await recordCalls['record.getLatestMeasurements'](page, { patient: '' });
+    expect(results.map(({ writtenRange }) => writtenRange).toSorted()).toEqual(['0.4 - 4.000', undefined]);
+  });
+
   it('lists an urgent culture first, and trends one test across codes and units without mixing in urine results', async () => {
     const patient = await registerAndApprove((await openClinic()).network, 'irma', 'patient');
     const quantity = (value: number, unit: string) => ({ valueQuantity: { value, unit } });

@@ -55,7 +55,8 @@ export function LabResults({ view, base }: { view: LatestView; base: string }) {
               { label: t('record.results.result'), cell: (result) => <LabValue result={result} /> },
               {
                 label: t('record.results.range'),
-                cell: ({ course }) => course.range && <Literal>{rangeText(course.range)}</Literal>,
+                cell: ({ course, writtenRange }) =>
+                  course.range && <Literal>{writtenRange ?? rangeText(course.range)}</Literal>,
               },
               {
                 label: t('record.results.date'),

@@ -151,7 +151,7 @@ function Cell({ results, base }: { results: readonly ResultCell[]; base: string 
           </a>
           {result.range && (
             <div class="soft">
-              {t('record.results.range')} <Literal>{rangeText(result.range)}</Literal>
+              {t('record.results.range')} <Literal>{result.writtenRange ?? rangeText(result.range)}</Literal>
             </div>
           )}
         </div>

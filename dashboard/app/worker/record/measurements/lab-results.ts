@@ -1,6 +1,7 @@
 import { whenOf, type When } from '#base';
 import { toSeriesRecord, type OpenedRecord } from '#client/sdk';
 import {
+  halfReadRange,
   inSeriesUnit,
   isSettledResult,
   joinPhrases,
@@ -33,6 +34,8 @@ export interface LabValueView {
   unchecked?: UncheckedReason;
   /** Such as "preliminary", with the specimen and the comments; empty for a plain final result. */
   status: Phrase;
+  /** The range as it was written, if one of its bounds could not be read. It is shown in place of the numbers. */
+  writtenRange?: string | undefined;
 }
 
 /** A test's current result. */
@@ -52,6 +55,7 @@ export const valueView = (result: LabResult): LabValueView => ({
   flags: result.flags,
   ...(result.unchecked && { unchecked: result.unchecked }),
   status: joinPhrases([result.status, result.remarks]),
+  writtenRange: halfReadRange(result.part),
 });
 
 /** A value beside others of its test, in their unit. */

@@ -74,7 +74,9 @@ function cellOf(result: LabResult, unit: string): ResultCell {
   const cell = { ...comparableView(result, unit), day: localDay(written) };
   if (range === undefined || borrowedRemark !== undefined) return cell;
   const [low = -Infinity, high = Infinity] = range;
-  return { ...cell, range: isConverted ? [roundConverted(low), roundConverted(high)] : [low, high] };
+  if (!isConverted) return { ...cell, range: [low, high] };
+  // The written range is in the other unit.
+  return cell.writtenRange ? cell : { ...cell, range: [roundConverted(low), roundConverted(high)] };
 }
 
 /** Known tests come first, in the order of `ANALYTES`, which keeps a panel together. */
