@@ -1,6 +1,7 @@
 import { Help, type Command, type Option } from 'commander';
 import { allCommands, buildProgram, commandPath, phrCommandLine, SIGN_IN_GROUP } from '#cli';
 import { DEVNET_COMMAND_LINE } from '../devnet/commands/index.ts';
+import { markdownText } from './markdown.ts';
 
 const WIDTH = 110;
 
@@ -19,40 +20,55 @@ export function commandReference(): string {
   const phr = buildProgram(phrCommandLine(() => Promise.reject(new Error('no node is started here'))));
   const devnet = buildProgram({ ...DEVNET_COMMAND_LINE, name: 'phr devnet' });
   const commands = phr.commands.map((command) => (command.name() === 'devnet' ? devnet : command));
-  const signIn = phr.commands.find((command) => command.name() === 'export');
-  const signInHelp = signIn === undefined ? '' : helpOf(signIn, true);
+  const signIn = phr.commands.find((command) => command.name() === 'export')?.options.filter(isSignIn) ?? [];
   return [
-    `## Overview\n\n${codeBlock(helpOf(phr, true))}`,
-    `## Sign-in options\n\nCommands that act for a person take these options.\n\n${codeBlock(signInHelp.slice(signInHelp.indexOf(SIGN_IN_GROUP)).split('\n\n')[0] ?? '')}`,
+    '## Overview',
+    codeBlock(helpOf(phr)),
+    '## Sign-in options',
+    'Commands that act for a person take these options.',
+    optionList(signIn.filter(({ hidden }) => !hidden)),
     ...commands.flatMap((top) =>
-      allCommands(top).map((command) => {
-        const shared = [
-          ...command.options.filter((one) => !one.hidden && isCommon(one)).map(({ long }) => `\`${long}\``),
-          ...(command.options.some(isSignIn) ? ['[sign-in options](#sign-in-options)'] : []),
-        ];
-        // The heading already gives the usage of a command without arguments.
-        const help = helpOf(command, false).replace(/^Usage: [\w -]+(?:<command> )?\[options\]\n/, '');
-        return [
-          `${command === top ? '##' : '###'} ${commandPath(command)}`,
-          ...(help.trim() === '' ? [] : [codeBlock(help)]),
-          ...(shared.length === 0 ? [] : [`Common options: ${shared.join(', ')}.`]),
-        ].join('\n\n');
-      }),
+      allCommands(top).flatMap((command) => [
+        `${command === top ? '##' : '###'} ${commandPath(command)}`,
+        ...commandSection(command),
+      ]),
     ),
   ].join('\n\n');
 }
 
-function helpOf(command: Command, withShared: boolean): string {
+function commandSection(command: Command): string[] {
+  const options = command.options.filter(({ hidden }) => !hidden);
+  const own = options.filter((option) => !isCommon(option) && !isSignIn(option));
+  const shared = [
+    ...options.filter(isCommon).map(({ long }) => `\`${long}\``),
+    ...(options.some(isSignIn) ? ['[sign-in options](#sign-in-options)'] : []),
+  ];
+  // The heading already gives the usage of a command without arguments.
+  const help = helpOf(command).replace(/^Usage: [\w -]+(?:<command> )?\[options\]\n/, '');
+  return [
+    ...(help.trim() === '' ? [] : [codeBlock(help)]),
+    ...[...Map.groupBy(own, ({ helpGroupHeading }) => helpGroupHeading)].flatMap(([heading, group]) => [
+      ...(heading === undefined || heading === 'Options:' ? [] : [heading]),
+      optionList(group),
+    ]),
+    ...(shared.length === 0 ? [] : [`Common options: ${shared.join(', ')}.`]),
+  ];
+}
+
+/** A command's help without its options. */
+function helpOf(command: Command): string {
   const help = Object.assign(new Help(), {
     helpWidth: WIDTH,
     subcommandTerm: (subcommand: Command) => subcommand.name(),
     visibleCommands: () => [...command.commands],
-    visibleOptions: () =>
-      command.options.filter(
-        (option) => !option.hidden && (withShared || !(isSignIn(option) || isCommon(option))),
-      ),
+    visibleOptions: () => [],
   });
   return help.formatHelp(command, help);
 }
+
+const optionList = (options: readonly Option[]): string =>
+  options
+    .map((option) => `- \`${option.flags}\`: ${markdownText(new Help().optionDescription(option))}`)
+    .join('\n');
 
 const codeBlock = (text: string): string => `\`\`\`text\n${text.trim()}\n\`\`\``;

@@ -4,11 +4,13 @@ export function markdownTable(head: readonly string[], rows: readonly (readonly 
   return [head, head.map(() => '---'), ...rows].map(line).join('\n');
 }
 
-/** Escapes plain text for a table cell, and formats the commands that it quotes as code. */
-export function markdownCell(text: string): string {
+/** Escapes plain text for a table cell. */
+export const markdownCell = (text: string): string => markdownText(text).replaceAll('|', '\\|');
+
+/** Escapes plain text, and formats the commands that it quotes as code. */
+export function markdownText(text: string): string {
   const parts = text.replaceAll(/"((?:phr|npm) [^"]*)"/g, '`$1`').split(/(`[^`]*`)/);
   return parts
     .map((part) => (part.startsWith('`') ? part : part.replaceAll('<', '&lt;').replaceAll('*', '\\*')))
-    .join('')
-    .replaceAll('|', '\\|');
+    .join('');
 }
