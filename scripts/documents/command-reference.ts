@@ -5,14 +5,9 @@ import { markdownText } from './markdown.ts';
 
 const WIDTH = 110;
 
-/** Options that mean the same in most commands, so that the page's introduction describes them. */
-const COMMON_OPTIONS = [
-  "the node's configuration (required)",
-  "the node's configuration (required without --options)",
-  'the options file of a FHIR server or a gateway, to work on that server instead of a node',
-  'print the result, or the error, as JSON',
-];
-const isCommon = ({ description }: Option): boolean => COMMON_OPTIONS.includes(description);
+/** An option that this many commands describe in the same words is listed once. */
+const COMMON_USES_MIN = 6;
+
 const isSignIn = ({ helpGroupHeading }: Option): boolean => helpGroupHeading === SIGN_IN_GROUP;
 
 /** The help of every command of `phr`. The common options and the sign-in options are listed once. */
@@ -21,22 +16,40 @@ export function commandReference(): string {
   const devnet = buildProgram({ ...DEVNET_COMMAND_LINE, name: 'phr devnet' });
   const commands = phr.commands.map((command) => (command.name() === 'devnet' ? devnet : command));
   const signIn = phr.commands.find((command) => command.name() === 'export')?.options.filter(isSignIn) ?? [];
+  const common = commonOptions(commands.flatMap((top) => allCommands(top)));
   return [
     '## Overview',
     codeBlock(helpOf(phr)),
     '## Sign-in options',
     'Commands that act for a person take these options.',
     optionList(signIn.filter(({ hidden }) => !hidden)),
+    '## Common options',
+    'A command that takes any of these names them at the end of its section.',
+    optionList(common),
     ...commands.flatMap((top) =>
       allCommands(top).flatMap((command) => [
         `${command === top ? '##' : '###'} ${commandPath(command)}`,
-        ...commandSection(command),
+        ...commandSection(command, new Set(common.map(optionLine))),
       ]),
     ),
   ].join('\n\n');
 }
 
-function commandSection(command: Command): string[] {
+/** The options that most of the commands with their flag describe in the same words. */
+function commonOptions(commands: readonly Command[]): Option[] {
+  const options = commands
+    .flatMap((command) => command.options)
+    .filter((one) => !one.hidden && !isSignIn(one));
+  return [...Map.groupBy(options, ({ long }) => long).values()]
+    .flatMap((uses) => {
+      const [most = []] = [...Map.groupBy(uses, optionLine).values()].toSorted((a, b) => b.length - a.length);
+      return most.length >= COMMON_USES_MIN && most.length > uses.length / 2 ? most.slice(0, 1) : [];
+    })
+    .toSorted((a, b) => a.flags.localeCompare(b.flags, 'en'));
+}
+
+function commandSection(command: Command, commonLines: ReadonlySet<string>): string[] {
+  const isCommon = (option: Option): boolean => !isSignIn(option) && commonLines.has(optionLine(option));
   const options = command.options.filter(({ hidden }) => !hidden);
   const own = options.filter((option) => !isCommon(option) && !isSignIn(option));
   const shared = [
@@ -66,9 +79,8 @@ function helpOf(command: Command): string {
   return help.formatHelp(command, help);
 }
 
-const optionList = (options: readonly Option[]): string =>
-  options
-    .map((option) => `- \`${option.flags}\`: ${markdownText(new Help().optionDescription(option))}`)
-    .join('\n');
+const optionLine = (option: Option): string =>
+  `- \`${option.flags}\`: ${markdownText(new Help().optionDescription(option))}`;
+const optionList = (options: readonly Option[]): string => options.map(optionLine).join('\n');
 
 const codeBlock = (text: string): string => `\`\`\`text\n${text.trim()}\n\`\`\``;
