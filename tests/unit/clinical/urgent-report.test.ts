@@ -109,6 +109,14 @@ it("does not apply one result's mapped name to another that has a standard code"
   expect(screened(withLocalCodes(sent, local)).findings).toEqual([{ code: '1995-0', side: 'high' }]);
 });
 
+it('keeps the default in place of an impossible limit, and applies the other side', () => {
+  const local = localLimits({ loinc: '2000-8', unit: 'mmol/L', low: 1.9, high: 13 });
+  const findingsAt = (value: number) =>
+    screened(withLocalCodes(result('2000-8', [value, 'mmol/L']), local)).findings;
+  expect([findingsAt(1.85), findingsAt(4)]).toMatchObject([[{ side: 'low' }], [{ side: 'high' }]]);
+  expect(local.warnings).toEqual([expect.stringContaining('not a possible limit')]);
+});
+
 it('warns that a limit on the blood pressure panel applies to neither pressure', () => {
   expect(localLimits({ loinc: '85354-9', unit: 'mm[Hg]', high: 160 }).warnings).toEqual([
     expect.stringContaining('8480-6'),
