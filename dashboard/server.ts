@@ -39,6 +39,7 @@ import {
 import { SseHub } from './server-sent-events.ts';
 import { closeGracefully, createHttpServer, startListening } from './http-listener.ts';
 import { MailNotifier, type MailMetrics } from './mail/mail-notifier.ts';
+import { UnusedAddresses } from './mail/unused-addresses.ts';
 import { isStillAdmitted } from './openid/admission.ts';
 import { OPENID_COOKIE } from './openid/cookie.ts';
 import { OpenIdProvider } from './openid/provider.ts';
@@ -185,6 +186,7 @@ class RequestRouter {
   #hosts: AllowedHosts | undefined;
   #unsubscribe: (() => void) | undefined;
   #kept: ReturnType<NodeServices['startPeerBackup']> | undefined;
+  #unusedAddresses: UnusedAddresses | undefined;
   notifier: MailNotifier | undefined;
 
   constructor(options: DashboardOptions, limits: DashboardLimits) {
@@ -247,13 +249,9 @@ class RequestRouter {
       return { url, knowsAddresses: this.#addressProof.isPossible, trustsNetworks };
     });
     const onAddressChange = (person: Uint8Array): void => this.#wraps.pages.addressChanged(person);
-    this.notifier = MailNotifier.open({
-      ...this.#options,
-      options: mail,
-      file: accountsFile,
-      url,
-      onAddressChange,
-    });
+    const mailInit = { ...this.#options, file: accountsFile, url, onAddressChange };
+    if (mail) this.notifier = new MailNotifier({ ...mailInit, options: mail });
+    else this.#unusedAddresses = new UnusedAddresses(mailInit);
     this.#kept = services.startPeerBackup(this.#wraps.pages);
     this.#wraps.pages.onChange(() => this.#kept?.changed());
     const endSessions = throttle(this.#options.clock, END_PAUSE_MS, () => this.#endSessions());
@@ -279,6 +277,7 @@ class RequestRouter {
     this.#kept?.end();
     this.#wraps.close();
     this.#views.close();
+    this.#unusedAddresses?.stop();
     await Promise.all([this.notifier?.stop(), this.#provider?.monitor.stop()]);
   }
 
@@ -374,6 +373,7 @@ class RequestRouter {
       clock,
       status: () => this.status(),
       notifier: () => this.notifier,
+      forgetAddress: (person) => (this.notifier ?? this.#unusedAddresses)?.forget(person),
       openApi: () => openApiDocument(services.status().version),
     });
     const deps = {

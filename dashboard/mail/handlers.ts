@@ -7,7 +7,7 @@ import type { MailNotifier } from './mail-notifier.ts';
  * Handlers for a user's mail settings. The owner of the address is taken from the session, never from the
  * request.
  */
-export function mailHandlers(notifier: () => MailNotifier | undefined) {
+export function mailHandlers(notifier: () => MailNotifier | undefined, forget: (person: Uint8Array) => void) {
   const offered = (): MailNotifier => {
     const found = notifier();
     if (found === undefined) throw new ServiceError('not-found');
@@ -33,7 +33,7 @@ export function mailHandlers(notifier: () => MailNotifier | undefined) {
     'POST /mail/confirmation': ({ actor, body }) =>
       replyJson({ isConfirmed: offered().confirm(accountOf(actor), body.code) }),
     'DELETE /mail': ({ actor }) => {
-      notifier()?.forget(accountOf(actor).id);
+      forget(accountOf(actor).id);
       return { kind: 'none' };
     },
   } satisfies Partial<RouteHandlers>;

@@ -48,7 +48,7 @@ const BOUNCE_REPORTED_MS = DAY_MS;
 /** A node that lost its disk cannot know which notices it has sent, so it sends those of this period. */
 const RESENT_MS = 7 * DAY_MS;
 
-interface MailNotifierInit {
+export interface MailNotifierInit {
   readonly options: MailOptions;
   readonly services: NodeServices;
   readonly clock: Clock;
@@ -119,16 +119,6 @@ export class MailNotifier {
   readonly #bouncedAtMs = new Map<string, number>();
   /** People whose home was elsewhere in a ledger that may have been behind, keyed by hex id. */
   readonly #maybeMoved = new Map<string, Uint8Array>();
-
-  /** Undefined if no mail server is configured, in which case no addresses are stored either. */
-  static open(
-    init: Omit<MailNotifierInit, 'options'> & { options: MailOptions | undefined },
-  ): MailNotifier | undefined {
-    const { options } = init;
-    if (options !== undefined) return new MailNotifier({ ...init, options });
-    SubscriberStore.forgetAll(init);
-    return undefined;
-  }
 
   constructor(init: MailNotifierInit) {
     const { services, clock, file } = init;

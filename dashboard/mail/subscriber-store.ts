@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 import { concatBytes, decode, encode, expectList, expectText, utf8 } from '#crypto';
 import { MAIL_LANGUAGES, MAIL_TOPICS, type MailLanguage, type MailTopic } from '#node/api';
@@ -52,17 +51,12 @@ export class SubscriberStore {
     this.#init = init;
   }
 
-  /**
-   * Deletes all addresses. Without a mail server they are useless, and nothing would delete them with their
-   * accounts.
-   */
-  static forgetAll({ file, onAddressChange }: SubscriberStoreInit): void {
-    if (!existsSync(file)) return;
-    using database = openAccounts(file);
-    const gone = database.prepare('DELETE FROM mail RETURNING person').all();
-    database.exec('DELETE FROM mail_height; DELETE FROM alert_patients; DELETE FROM alert_mails');
-    truncateLog(database);
-    for (const { person } of gone) onAddressChange(blob(person));
+  /** Forgets what waits to be sent, so that mail starts afresh when it is configured again. */
+  forgetProgress(): void {
+    this.#database.exec(
+      `DELETE FROM mail_height; DELETE FROM alert_patients; DELETE FROM alert_mails;
+       UPDATE mail SET urgent = 0, news = 0 WHERE urgent + news > 0`,
+    );
   }
 
   find(person: Uint8Array): Subscriber | undefined {

@@ -494,14 +494,31 @@ describe('deleting email addresses', () => {
     expect(isKept()).toBe(false);
   });
 
-  it('deletes the addresses when the mail server is removed from the configuration', async () => {
+  it('keeps the addresses through a start without a mail server', async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     await start(false);
-    expect(isKept()).toBe(false);
     expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: false, topics: [] });
     expect((await choose(maria, ADDRESS)).status).toBe(404);
+    await served.dashboard.stop();
+    await start();
+    expect((await ask(maria, 'GET', '/mail')).json()).toMatchObject({ address: ADDRESS });
   });
+
+  it.each(['asks', 'leaves', 'has left'])(
+    'deletes an address without a mail server if its owner %s',
+    async (event) => {
+      await subscribe(maria, ADDRESS);
+      await served.dashboard.stop();
+      const leave = () => services.addAccount(maria, 'revoked', { home: services.nodeId });
+      if (event === 'has left') services.addAccount(maria, 'active', { home: idOf('East Clinic') });
+      await start(false);
+      if (event === 'asks') await ask(maria, 'DELETE', '/mail');
+      if (event === 'leaves') leave();
+      if (event === 'leaves') commit({ kind: 'gone', people: [maria.id] });
+      expect(isKept()).toBe(false);
+    },
+  );
 });
 
 describe('an urgent value', () => {
