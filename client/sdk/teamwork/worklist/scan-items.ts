@@ -47,7 +47,9 @@ const episodesIn = ({ episodes }: ListedScan['alerts'][number]): AlertEpisode[] 
 
 /** A value is displayed by the default limits for an adult, but a child's or a patient's own limits may have raised its alert. */
 function markedAs(side: UrgentSide | undefined, display: ResourceDisplay): ResourceDisplay {
-  if (side === undefined || display.parts.length > 0 || display.flags.includes(side)) return display;
+  const { parts, flags } = display;
+  if (side === undefined || parts.length > 0 || (flags.includes('critical') && flags.includes(side)))
+    return display;
   return { ...display, flags: ['critical', side], valueFlags: ['critical', side] };
 }
 

@@ -21,13 +21,14 @@ it('running clients and devices follow a corrected date of birth', async () => {
   expect(await listed(await world.as('gp'))).toContainEqual(['urgent-value', ...urgent.toSorted()]);
 });
 
-it('marks an infant’s urgent value by her own limits', async () => {
+// An adult’s pulse of 55 is normal, and one of 45 is only low.
+it.each([55, 45])('marks an infant’s pulse of %i by her own limits', async (value) => {
   using world = await World.open();
   await world.enrol();
   await correctToInfant(world);
-  await add(world, 'gp', pulse(55));
+  await add(world, 'gp', pulse(value));
   const [item] = (await (await world.as('gp')).worklist.list()).items;
-  expect(item!.text).toContain('55/min (critical, low)');
+  expect(item!.text).toContain(`${value}/min (critical, low)`);
 });
 
 it('a further Patient without a date of birth does not make a child an adult', async () => {
