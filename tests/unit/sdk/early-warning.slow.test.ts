@@ -26,7 +26,7 @@ import {
 import { getLatestObservations } from '../../../dashboard/app/worker/team/latest-observations.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
 import { createFhirClient } from '../servers/fhir/ward.ts';
-import { NOVEMBER, openClinic } from './support/clinic.ts';
+import { NOVEMBER, openClinic, registerAndApprove } from './support/clinic.ts';
 
 afterEach(() => void vi.useRealTimers());
 
@@ -310,6 +310,35 @@ describe('NEWS2', () => {
     await write(set().slice(2, 3), network.client(alice.keys));
     expect(await urgent()).toEqual([]);
   });
+
+  it('marks a value that only its sender’s flag or her own limits make urgent', async () => {
+    const { alice, patient, set, write } = await practice();
+    await alice.alerts.setLimits(patient, { limits: { [HEART_RATE.code]: { low: null, high: 120 } } });
+    const [pulse, pressure, ...others] = set();
+    await write([pulse!, { ...pressure!, interpretation: [{ coding: [{ code: 'LL' }] }] }, ...others]);
+    const [item, ...more] = (await alice.worklist.list({ kinds: ['urgent-value'] })).items;
+    expect([item!.text.match(/[\d/]+ \S+ \(critical, \w+\)/g)?.toSorted(), more]).toEqual([
+      ['124 beats/minute (critical, high)', '94/58 mmHg (critical, low)'],
+      [],
+    ]);
+  });
+
+  it.each(['its writer', 'a colleague'])(
+    'raises an open alert’s total when %s corrects a value without points',
+    async (who) => {
+      const { network, administrators, maria, alice, patient, set, taken, write, urgent } = await practice();
+      const carl = await registerAndApprove(network, 'carl', 'doctor');
+      await administrators[0]!.care.assign(patient, carl.keys.id);
+      await maria.care.acceptAssignment(carl.keys.id);
+      const [breathing] = await write([
+        measure(RESPIRATION, { value: 14 }, taken()),
+        ...set().toSpliced(2, 1),
+      ]);
+      expect(await urgent()).toEqual([atLeast(7)]);
+      await (who === 'its writer' ? alice : carl).chart({ patient }).update(breathing!, set()[2]!);
+      expect(await urgent()).toEqual([atLeast(9)]);
+    },
+  );
 
   it('follows a corrected value', async () => {
     const { alice, patient, set, write, urgent, row } = await practice();

@@ -2,6 +2,7 @@
 import { isCalendarDate } from '#base';
 import { toHex } from '#crypto';
 import {
+  codingsOf,
   effectiveOf,
   GLUCOSE,
   hasReducedConsciousness,
@@ -51,7 +52,7 @@ export function joinNews2<
       effectiveDateTime: date ?? new Date(timeMs).toISOString(),
       valueQuantity: { value: total, ...(!isComplete && { comparator: '>=' }) },
       interpretation: [{ coding: [{ code: 'HH' }] }],
-      component: members.flatMap((one) => valuesIn(one.resource)),
+      component: members.flatMap(valuesIn),
     };
     return [
       ...members.map((own) => ({ own, scored: { ...own, run: 'news2', severity: total, resource, timeMs } })),
@@ -73,7 +74,19 @@ const isUrgentAlone = ({ findings, resource }: UrgentResult): boolean =>
 /** A set that was sent one resource at a time has no keyword on its first. */
 const isSignRun = (run: string): boolean => (vitalSignOf(run.split('/')[0] ?? '') ?? GLUCOSE) !== GLUCOSE;
 
-const valuesIn = (observation: JsonObject): JsonObject[] =>
-  [observation, ...objectsOf(observation['component'])]
-    .map((part) => Object.entries(part).filter(([name]) => /^(code$|value)/.test(name)))
-    .flatMap((members) => (members.length > 1 ? [Object.fromEntries(members)] : []));
+/** Each value keeps its sender's flag. A finding marks it too, because the reader may lack the limits that raised it. */
+function valuesIn({ resource, findings }: UrgentResult): JsonObject[] {
+  const parts = [resource, ...objectsOf(resource['component'])]
+    .map((part) => ({ part, value: Object.entries(part).filter(([name]) => name.startsWith('value')) }))
+    .filter(({ value }) => value.length > 0);
+  // The flag of a blood pressure belongs to its two numbers, but that of a longer panel to no value in particular.
+  const shared = parts.length <= 2 ? resource['interpretation'] : undefined;
+  return parts.map(({ part, value }) => {
+    const { code, interpretation: sent = shared } = part;
+    const finding = findings.find(
+      (one) => parts.length === 1 || codingsOf(code).some((coding) => coding.code === one.code),
+    );
+    const interpretation = finding ? [{ coding: [{ code: finding.side === 'low' ? 'LL' : 'HH' }] }] : sent;
+    return { code, ...Object.fromEntries(value), ...(interpretation !== undefined && { interpretation }) };
+  });
+}
