@@ -9,6 +9,9 @@ export const HL7_ORIGINAL_SYSTEM = 'urn:phr-mesh:hl7:original';
 /** The extension that marks a result as void because a later version of its report has replaced it. */
 export const HL7_REPLACED_URL = `${HL7_SYSTEM}:replaced`;
 
+/** The extension that says which message last stated a report or one of its results. */
+export const HL7_REVISION_URL = `${HL7_SYSTEM}:revision`;
+
 /** Matches line numbers such as "Report Line 7", which some senders put in place of the test name. */
 export const LINE_NAME = /^(?:report |text )?line ?\d+$/i;
 

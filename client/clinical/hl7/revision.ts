@@ -1,8 +1,6 @@
 /** Decides which of two versions of a result is the later one. Messages can arrive in any order. */
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
-import { HL7_SYSTEM } from '../codes/hl7-names.ts';
-
-const REVISION_URL = `${HL7_SYSTEM}:revision`;
+import { HL7_REVISION_URL } from '../codes/hl7-names.ts';
 
 /** The order in which a result normally passes through its statuses. */
 const STAGES = [
@@ -51,11 +49,11 @@ export function compareRevisions(
 }
 
 export const revisionExtension = ({ status, sent, issued }: Revision): JsonObject[] => [
-  { url: REVISION_URL, valueString: [status, sent, issued].join(' ').trim() },
+  { url: HL7_REVISION_URL, valueString: [status, sent, issued].join(' ').trim() },
 ];
 
 export function revisionOf(element: JsonObject | undefined): Revision | undefined {
-  const extension = objectsOf(element?.['extension']).find(({ url }) => url === REVISION_URL);
+  const extension = objectsOf(element?.['extension']).find(({ url }) => url === HL7_REVISION_URL);
   const [status, sent, issued] = textOf(extension?.['valueString'])?.split(' ') ?? [];
   return status === undefined || sent === undefined ? undefined : { status, sent, issued };
 }

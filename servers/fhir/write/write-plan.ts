@@ -412,7 +412,7 @@ const differs = (planned: Resource, current: ResourceView): boolean =>
   comparedContent(withoutAddedNumbers(current.link(planned), current)) !==
     comparedContent(withoutAddedNumbers(current.resource, current));
 
-const INBOX_TYPES = new Set(['Observation', 'DiagnosticReport', ...LETTER_TYPES]);
+export const INBOX_TYPES: ReadonlySet<string> = new Set(['Observation', 'DiagnosticReport', ...LETTER_TYPES]);
 
 /** Some servers put each request's id into `meta.source`. A new version for that would have to be reviewed again. */
 const comparedContent = (resource: Resource): string =>

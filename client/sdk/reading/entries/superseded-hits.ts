@@ -1,7 +1,7 @@
 /** Applies `findCurrent` for the lists that hand out hits instead of opened records: alerts and results to review. */
 import { BoundedMap } from '#base';
 import { equalBytes, toHex } from '#crypto';
-import { differingElements, isMistake, isNotAtSource } from '#client/clinical';
+import { differingElements, isMistake } from '#client/clinical';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import type { Hit } from '../../records/search/search.ts';
 import type { OpenedRecord } from '../../records/store/open-record.ts';
@@ -105,11 +105,11 @@ async function findLastVersion(
     ?.find((one) => !isReplaced(one));
 }
 
-/** A pull's mark "no longer at the source" corrects nothing. */
+/** A change of `meta`, such as a sender's tag or a pull's mark "no longer at the source", corrects nothing. */
 function saysTheSame(before: OpenedRecord, after: OpenedRecord): boolean {
   if (equalBytes(before.resource, after.resource)) return true;
   const [a, b] = [before, after].map(parseRecordResource);
-  return a !== undefined && b !== undefined && isNotAtSource(b) && differingElements(a, b).length === 0;
+  return a !== undefined && b !== undefined && differingElements(a, b).length === 0;
 }
 
 /** The `successors` of `findCurrent`, for a list of work. */

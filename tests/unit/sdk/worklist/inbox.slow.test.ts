@@ -10,7 +10,17 @@ import { releasedClient } from '../../../support/released-programs.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { hl7Time } from '../support/hospital.ts';
 import { openRoutes } from './result-routes.ts';
-import { add, ago, blankDevice, enrolForStay, expectListed, listed, potassium, results } from './support.ts';
+import {
+  add,
+  ago,
+  blankDevice,
+  enrolForStay,
+  expectListed,
+  listed,
+  potassium,
+  pulse,
+  results,
+} from './support.ts';
 
 const attachment = (text: string) => ({ contentType: 'text/plain', data: btoa(text) });
 const letter = (more: object = {}) => ({
@@ -312,6 +322,77 @@ describe('nothing is added by', () => {
     world.wait(1);
     await send(2);
     expect(await texts(gp)).toEqual([]);
+  });
+
+  it('a reviewed result with another tag, unless it has changed', async () => {
+    using world = await World.open();
+    await using routes = await openRoutes(world);
+    const { hospital, gp } = routes;
+    const sent = [4.2, 5.4, 7.1].map((value, i) => ({
+      ...potassium(value),
+      id: `k${i}`,
+      subject: hospital.subject,
+    }));
+    const send = async (code: string, more: object = {}): Promise<void> => {
+      for (const one of sent)
+        await hospital.put({ ...one, ...more, meta: { tag: [{ system: 'urn:export', code }] } });
+    };
+    await send('first');
+    await send('second');
+    expect(await texts(gp)).toEqual([expect.stringContaining('7.1'), '2 results to review, 1 marked']);
+    await fileAll(gp);
+    for (const code of ['third', 'fourth']) await send(code);
+    await expectListed(world, 'gp');
+    expect((await hospital.get('Observation/k0')).body).toMatchObject({
+      meta: { tag: [{ code: 'fourth' }] },
+    });
+    await send('fourth', { note: [{ text: 'Haemolysed' }] });
+    expect(await texts(gp)).toEqual([expect.stringContaining('7.1'), '2 results to review, 1 marked']);
+  });
+
+  it('a reviewed report that a message repeats beside a new one', async () => {
+    using world = await World.open();
+    await using routes = await openRoutes(world);
+    const { hospital, gp } = routes;
+    const time = hl7Time(ago(0.2));
+    const order = (number: number, value = '4.4'): string[] => [
+      `OBR|||A${number}|P^Panel|||${time}`,
+      `OBX|1|NM|2823-3^Potassium^LN||${value}|mmol/L|3.5-5.0||||P`,
+    ];
+    const send = async (days: number, ...orders: string[][]): Promise<string[]> => {
+      await hospital.send('ORU^R01', ago(days), ...orders.flat());
+      return await texts(gp);
+    };
+    await send(0.15, order(1));
+    await fileAll(gp);
+    expect(await send(0.1, order(1), order(2))).toEqual(['2 results to review']);
+    // The second report still waits, and the first stays reviewed.
+    expect(await send(0.05, order(1), order(2), order(3))).toEqual(['4 results to review']);
+    await fileAll(gp);
+    expect(await send(0, order(1, '4.5'), order(2), order(3))).toEqual(['2 results to review']);
+  });
+
+  it('a study’s label on reviewed results', async () => {
+    using world = await World.open();
+    await world.assign('alice');
+    const alice = await world.as('alice');
+    const unchecked = potassium(5, { code: { text: 'T41' }, referenceRange: undefined });
+    for (const one of [potassium(5.4), potassium(7.1), unchecked]) await add(world, alice, one);
+    await fileAll(alice);
+    // The patient’s first use of a label gives her doctor its keys.
+    await (await world.as('pat')).chart().create(pulse(70), { labels: ['study-heart'] });
+    for (let round = 0; round < 2; round += 1) {
+      const { entries } = await alice
+        .chart({ patient: world.patient })
+        .search({ categories: ['laboratory'] });
+      expect(
+        await alice.records.label(
+          entries.map(({ hit }) => hit),
+          ['study-heart'],
+        ),
+      ).toHaveLength(3);
+      await expectListed(world, 'alice');
+    }
   });
 
   it('the codes that a site calls bedside charting, unless they are abnormal', async () => {
