@@ -93,10 +93,8 @@ async function take(page: Page, shot: Screenshot, idOf: (account: string) => str
       page,
       (await page.locator(`main a[href^="${shot.follow}"]`).first().getAttribute('href')) ?? '',
     );
-  if (shot.press !== undefined) {
-    await page.getByRole('button', { name: shot.press.button }).press('Enter');
-    await page.getByText(shot.press.until).waitFor({ timeout: SETTLED_TIMEOUT_MS });
-  }
+  if (shot.press !== undefined) await page.getByRole('button', { name: shot.press }).press('Enter');
+  if (shot.until !== undefined) await page.getByText(shot.until).first().waitFor();
   if ((await page.locator(FAILURES).count()) > 0)
     throw new Error(`${shot.name}: ${await page.locator(FAILURES).first().innerText()}`);
   if (shot.isArabic === true) await chooseLanguage(page, 'ar');

@@ -7,8 +7,10 @@ export interface Screenshot {
   path: string;
   /** Prefix of a link to follow from `path`; the first match is used. */
   follow?: string;
-  /** A button to press first, and the text to wait for afterwards. */
-  press?: { button: string; until: string };
+  /** A button to press first. */
+  press?: string;
+  /** A text to wait for, in a part of the page that arrives last. */
+  until?: string;
   isArabic?: boolean;
 }
 
@@ -56,8 +58,9 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     'acting-for': '/patient/wards/{carlos-ferreira}',
   }),
   ...screenshotsAs('alice-berg', 'doctor', {
-    home: '/doctor',
+    home: { path: '/doctor', until: 'Requests for records' },
     patients: '/doctor/patients',
+    recall: { path: '/doctor/recall', press: 'Make the list', until: 'NOWAK' },
     patient: '/doctor/patients/{ove-lindqvist}',
     'patient-arabic': { path: '/doctor/patients/{ove-lindqvist}', isArabic: true },
     trends: '/doctor/patients/{ove-lindqvist}/series/all',
@@ -98,7 +101,7 @@ export const SCREENSHOTS: readonly Screenshot[] = [
   ...screenshotsAs('ada-nilsen', 'auditor', {
     events: '/auditor',
     activity: '/auditor/activity',
-    chain: { path: '/auditor/chain', press: { button: 'Verify everything', until: 'The chain is valid' } },
+    chain: { path: '/auditor/chain', press: 'Verify everything', until: 'The chain is valid' },
     emergencies: '/auditor/emergencies',
     refusals: '/auditor/refusals',
     export: '/auditor/export',
