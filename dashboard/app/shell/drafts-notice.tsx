@@ -40,11 +40,16 @@ export function DraftsNotice() {
 function watchDrafts(): () => void {
   const refresh = (): void => void (document.hidden || tabDrafts.refresh());
   const timer = window.setInterval(refresh, REFRESH_MS);
+  const warn = (event: Event): void => {
+    if (tabDrafts.unsaved.peek().some(({ isUnkept }) => isUnkept)) event.preventDefault();
+  };
   document.addEventListener('visibilitychange', refresh);
+  window.addEventListener('beforeunload', warn);
   refresh();
   return () => {
     window.clearInterval(timer);
     document.removeEventListener('visibilitychange', refresh);
+    window.removeEventListener('beforeunload', warn);
   };
 }
 
@@ -59,11 +64,12 @@ function headingOf({ patient, name, title, card }: ShownDraft): string {
   return patient + name === '' ? what : `${personNameText(name, patient)} · ${what}`;
 }
 
-function stateOf({ isInOtherTab, values, card, path }: ShownDraft): string {
+function stateOf({ isInOtherTab, isUnkept, values, card, path }: ShownDraft): string {
   if (isInOtherTab) return t('drafts.other-tab');
   if (card?.expiresAtMs !== undefined)
     return t('drafts.card.expires', { time: minuteText(card.expiresAtMs) });
   if (mayBeSent(values)) return t('drafts.sent');
+  if (isUnkept) return t('drafts.unkept');
   return path === '' ? t('drafts.earlier') : '';
 }
 

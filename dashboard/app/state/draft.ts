@@ -246,7 +246,7 @@ export class Draft<V extends object> {
     }
   }
 
-  #adopt({ id, values, savedAtMs }: FormDraft): void {
+  #adopt({ id, values, savedAtMs, isUnkept }: FormDraft): void {
     const { [SENT_ID]: sentId, [SENT_AT]: sentAt, [TYPED_AT]: typedAt } = values;
     if (sentId !== undefined && sentId !== SENT_ID)
       this.#submission = { id: sentId, nowMs: Number(sentAt ?? savedAtMs) };
@@ -254,6 +254,7 @@ export class Draft<V extends object> {
     this.#mayBeSent = mayBeSent(values);
     this.#fieldLabels = JSON.parse(values[FIELD_LABELS] ?? '{}') as Record<string, string>;
     this.#hasRow = true;
+    this.isUnkept.value = this.#isUnsaved = isUnkept === true;
     this.id.value = id;
     this.#edits.value = decodeDraft(this.#init.upgrade?.(values) ?? values, this.initial);
     this.restored.value = { atMs: savedAtMs, mayBeSent: this.#mayBeSent };

@@ -28,6 +28,7 @@ import { UnsavedNotice } from '../../../../dashboard/app/shell/unsaved-notice.ts
 import { encodeDraft } from '../../../../dashboard/app/state/draft-encoding.ts';
 import { shellDialog } from '../../../../dashboard/app/state/shell-dialog.ts';
 import { tabDrafts } from '../../../../dashboard/app/state/unsaved-drafts.ts';
+import { connectDatabase } from '../../../../dashboard/app/worker/browser-store/database.ts';
 import {
   deleteExpiredDrafts,
   draftCalls,
@@ -304,6 +305,19 @@ describe('a form', () => {
     await openForm('note');
     await type({ 'note-text': NOTE });
     await expect.poll(() => textOf()).toContain(t('clinical.draft.unkept'));
+  });
+
+  it('keeps a draft in the tab while the browser has no storage', async () => {
+    connectDatabase(undefined);
+    await leave('note', { 'note-text': NOTE });
+    expect(await named()).toEqual(['KELLER, Maria · Add a note']);
+    expect(textOf()).toContain(t('drafts.unkept'));
+    expect(window.dispatchEvent(new Event('beforeunload', { cancelable: true }))).toBe(false);
+    const form = await openForm('note');
+    expect([valueOf('note-text'), textOf().includes(t('clinical.draft.unkept'))]).toEqual([NOTE, true]);
+    await press(t('clinical.draft.discard'));
+    await form.unmount();
+    expect(await named()).toEqual([]);
   });
 
   it('stores its draft as it closes, if the storage has room again', async () => {
