@@ -196,6 +196,8 @@ async function bundleApp(outDir: string): Promise<Chunks> {
       cssCodeSplit: true,
       modulePreload: { polyfill: false },
       reportCompressedSize: false,
+      // The large scripts load on demand, and a test guards the first load. The warning would only alarm a new user.
+      chunkSizeWarningLimit: Infinity,
       rollupOptions: { output, checks },
     },
   });
