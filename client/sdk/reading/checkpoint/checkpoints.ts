@@ -10,7 +10,8 @@ import {
   type Get,
 } from '#consensus/ledger';
 import { ClientError, errorFor, isOutsideScope } from '#node/api';
-import { KEY_INFORMATION_CATEGORIES } from '#client/clinical';
+import { KEY_INFORMATION_CATEGORIES, KEY_INFORMATION_KEYWORDS } from '#client/clinical';
+import { LISTING_KEYWORD } from '../../records/search/tag-match.ts';
 import { listLongLaneEntries } from '../../records/search/local-search.ts';
 import { searchSeedsFor } from '../../records/search/search-compartments.ts';
 import type { Connection } from '../../network/connection.ts';
@@ -99,7 +100,7 @@ export class Checkpoints {
 
   /**
    * Whether a device's long lane has an entry from before the checkpoint that it does not list. Releases up to 0.6.0 left
-   * those lanes out. Call it after a search.
+   * those lanes out, and those up to 0.10.0 their results and implants. Call it after a search.
    * @internal
    */
   async omitsDeviceEntries({ patient, height, lists }: Checkpoint, options: CallOptions): Promise<boolean> {
@@ -109,7 +110,9 @@ export class Checkpoints {
     const held = this.#keyrings.status(patient).isSummaryOnly
       ? {}
       : { held: searchSeedsFor(keyring, all, serial) };
-    const hits = await listLongLaneEntries(this.#connection, { patient, seeds, ...held }, options);
+    const find = (anyOf: readonly string[]): Promise<Hit[]> =>
+      listLongLaneEntries(this.#connection, { patient, seeds, ...held, terms: [anyOf] }, options);
+    const hits = [...(await find([LISTING_KEYWORD])), ...(await find(KEY_INFORMATION_KEYWORDS))];
     const listed = new Set(lists.key?.map(({ recordId }) => toHex(recordId)));
     return hits.some((hit) => hit.height <= height && !listed.has(toHex(hit.recordId)));
   }

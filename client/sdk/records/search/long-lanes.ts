@@ -29,8 +29,8 @@ export function taskForLongLane(
 ): SearchTask | undefined {
   if (task.isByPeople !== true) return task;
   const possible = task.share ? undefined : (planOf(connection, task, lane)?.categories ?? LIST_CATEGORIES);
-  // A key holder knows whether the device may have filed a blood group or an implant among its results.
-  const isForKeyInformation = !task.share && task.terms.some((some) => some.includes(FINDING_KEYWORD));
+  // A device may have filed a blood group or an implant among its results.
+  const isForKeyInformation = task.terms.some((some) => some.includes(FINDING_KEYWORD));
   const skipped = isForKeyInformation ? ['vital-signs'] : MEASUREMENT_CATEGORIES;
   const isWanted = ({ category }: { readonly category: string }): boolean =>
     !skipped.includes(category) && (possible?.includes(category) ?? true);

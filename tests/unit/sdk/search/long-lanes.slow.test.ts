@@ -224,6 +224,32 @@ it('has a clinical device’s blood group in the emergency summary and on the fi
   await owner.chart().updateCheckpoint({ isForced: true });
   expect(await firstScreen()).toContain('AB negative');
   expect((await openInEmergency(scene, owner)).text).toContain('AB negative');
+  expect(JSON.stringify(await (await scene.share('laboratory')).keyInformation())).toContain('AB negative');
+});
+
+it('has a device’s implant that a checkpoint of 0.10.0 left out', async () => {
+  const scene = await openChart();
+  const { network, owner, patient, sensor, allow } = scene;
+  await allow(owner, 'vital-signs', 'device');
+  const reference = `Patient/${toHex(patient)}`;
+  const implant = {
+    resourceType: 'Device',
+    status: 'active',
+    type: { text: 'Pacemaker' },
+    patient: { reference },
+  };
+  await network.client(sensor.client.keys).createResource(implant, { patient });
+  wait(network, DAY_MS);
+  const released = await releasedClientOf('0.10.0', network, owner.keys);
+  await released.createResource(allergy('Egg'));
+  await released.chart().updateCheckpoint({ isForced: true });
+  const hasImplant = async (chart: Chart) =>
+    JSON.stringify(await chart.keyInformation()).includes('Pacemaker');
+  expect(await hasImplant(released.chart())).toBe(false);
+  const gp = scene.doctor();
+  expect(await hasImplant(gp.chart({ patient }))).toBe(true);
+  expect((await openInEmergency(scene, gp)).text).toContain('Pacemaker');
+  expect(await hasImplant(await scene.share('device'))).toBe(true);
 });
 
 it('finds results older than the network after their device gets other months', async () => {
