@@ -6,11 +6,13 @@ import { currentRecords, parseRecordResource, type Hit, type OpenedRecord } from
 import {
   displayResource,
   holdersOf,
+  isEnteredInError,
   isReportHolder,
   mostSpecificReason,
   objectsOf,
   rowKeywordOf,
   type RecordContext,
+  type Resource,
 } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 import { loadDisplayContext } from './display-context.ts';
@@ -27,8 +29,10 @@ export function foldReports(
 ): Map<OpenedRecord, OpenedRecord[]> {
   const byResource = new Map(records.map((record) => [parseRecordResource(record), record]));
   const entries = new Map<OpenedRecord, OpenedRecord[]>();
+  const withdrawn = withdrawnUsers(context);
   for (const record of records) {
-    const holder = holdersOf(parseRecordResource(record), context)
+    const resource = parseRecordResource(record);
+    const holder = (withdrawn.get(resource) ?? holdersOf(resource, context))
       .map((one) => byResource.get(one))
       .findLast((one) => one !== undefined);
     const behind = entries.get(holder ?? record) ?? [];
@@ -36,6 +40,16 @@ export function foldReports(
     if (holder !== undefined) behind.push(record);
   }
   return entries;
+}
+
+/** For each Medication that no valid entry refers to, the withdrawn ones that do. It would look like a drug that she takes. */
+function withdrawnUsers(context: RecordContext): Map<Resource | undefined, Resource[]> {
+  const users = context.resources.filter((one) => 'medicationReference' in one);
+  const byDrug = Map.groupBy(users, (one) => context.resolve(one['medicationReference'], one));
+  const isVoid = (one: Resource): boolean => isEnteredInError(one) || context.isSuperseded(one);
+  return new Map(
+    [...byDrug].filter(([drug, some]) => drug?.resourceType === 'Medication' && some.every(isVoid)),
+  );
 }
 
 /** Opens the unread columns of imported readings, so that the display context has them. No share includes them. */

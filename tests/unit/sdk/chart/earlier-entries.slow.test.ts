@@ -71,6 +71,29 @@ it('withdraws a deleted order on the second night of the manual’s pull', async
   expect(await night([order('Ramipril')], ['MedicationRequest/Warfarin'])).toEqual(['Ramipril']);
 });
 
+it('takes a drug’s name off the timeline when a file deletes its only prescription', async () => {
+  const medicationReference = { reference: 'Medication/m' };
+  const order = { status: 'active', intent: 'order', authoredOn: now(), subject, medicationReference };
+  const typesAfter = async (type: string, entry: object[]) => {
+    const bundle = JSON.stringify({ resourceType: 'Bundle', type, entry });
+    await gp.chart({ patient }).import(new File([bundle], 'pharmacy.json'));
+    const input = { patient: toHex(patient), categories: ['medication'], count: 50 };
+    const { rows } = await recordCalls['record.buildRecordList'](await pagesOf('partner'), input);
+    return rows.flatMap(({ read }) =>
+      english(read.head).includes('Lithium') && !read.struck ? read.type : [],
+    );
+  };
+  expect(
+    await typesAfter('collection', [
+      { resource: { resourceType: 'Medication', id: 'm', code: { text: 'Lithium' } } },
+      { resource: { resourceType: 'MedicationRequest', id: 'r', ...order } },
+    ]),
+  ).toEqual(['MedicationRequest', 'Medication']);
+  expect(
+    await typesAfter('transaction', [{ request: { method: 'DELETE', url: 'MedicationRequest/r' } }]),
+  ).toEqual([]);
+});
+
 it('lets a copied message answer only what it names, and shows it at its own date', async () => {
   const pat = await world.as('pat');
   const chestPain = await pat.messages.send({ patient }, { text: 'Chest pain since Monday' });
