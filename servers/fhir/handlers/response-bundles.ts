@@ -203,7 +203,11 @@ export function patientSummaryBundle(
       'incomplete',
       'some records of this patient cannot be read, so a summary could omit something important; $everything returns the rest',
     );
-  const entries = chart.all.map((view) => ({
+  // A deleted Medication still names the drug of the prescriptions that refer to it.
+  const deletedDrugs = [...chart.byKey.values()].filter(
+    ({ isDeleted, resource }) => isDeleted && resource.resourceType === 'Medication',
+  );
+  const entries = [...chart.all, ...deletedDrugs].map((view) => ({
     fullUrl: `${base}/${view.key}`,
     resource: summarySource(view),
   }));

@@ -25,6 +25,7 @@ import { fhirError } from '../fhir-error.ts';
 import { listReferences, mapReferences, parseExactJson, splitVersion } from '../format/exact-json.ts';
 import { TERMS } from '../institution/terms.ts';
 import { deletedMatch, keepingEdits } from './clinician-edits.ts';
+import { withDeletedDrugNamed } from './deleted-drug.ts';
 import { ContentIds } from './content-id.ts';
 import { withDeskCorrection } from './desk-correction.ts';
 import {
@@ -347,7 +348,7 @@ export class WritePlanner {
   }
 
   #contentFor(node: WriteNode, patient: string, chart: ChartView | undefined): Resource {
-    const named = mapSubjects(node.resource, (subject) =>
+    const named = mapSubjects(withDeletedDrugNamed(node, chart), (subject) =>
       node.numbered.has(subject)
         ? { ...subject, reference: `Patient/${node.numbered.get(subject)}` }
         : subject,

@@ -7,6 +7,7 @@ import { isWrittenHere, markDeleted } from '../../../../servers/fhir/write/meta-
 import { fc } from '../../../seeded.ts';
 import { byTier } from '../../../tier.ts';
 import {
+  createRouterCaller,
   createTestRouter,
   fhirUploadRecord,
   responseResources,
@@ -511,4 +512,34 @@ it('links a posted copy to its original, although it still has the original’s 
     drug('Edoxaban', { id: first.split('/')[1], subject: to(other), basedOn: [to(first)] }),
   );
   expect(body).toMatchObject({ basedOn: [to(`MedicationRequest/${body.id}`)] });
+});
+
+it('names the drug of a prescription whose Medication was deleted before or after it', async () => {
+  const { a, b, alice, post, get, router } = await openWard();
+  const addDrug = async (text: string) =>
+    `Medication/${(await post({ resourceType: 'Medication', code: { text } })).body.id}`;
+  const prescribe = (patient: string, drug: string) =>
+    post({
+      resourceType: 'MedicationRequest',
+      status: 'active',
+      intent: 'order',
+      subject: to(patient),
+      medicationReference: to(drug),
+    });
+  const drugs = [await addDrug('Warfarin'), await addDrug('Digoxin')];
+  await prescribe(a, drugs[0]);
+  for (const drug of drugs) await createRouterCaller(router)('DELETE', drug);
+  for (const drug of drugs) await prescribe(b, drug);
+  for (const [patient, names] of [
+    [a, /Warfarin/],
+    [b, /^(?=.*Warfarin)(?=.*Digoxin)/],
+  ]) {
+    const chart = alice.chart({ patient: fromHex(patient.slice('Patient/'.length)) });
+    const lines = (await chart.keyInformation()).sections.flatMap((one) => one.lines).join();
+    const exported = new TextDecoder().decode((await (await chart.export()).summary()).bytes);
+    for (const text of [lines, exported, JSON.stringify((await get(`${patient}/$summary`)).body)]) {
+      expect(text.replaceAll('\n', '')).toMatch(names);
+      expect(text).not.toContain('unnamed');
+    }
+  }
 });
