@@ -7,6 +7,8 @@ const WIDTH = 110;
 
 /** An option that this many commands describe in the same words is listed once. */
 const COMMON_USES_MIN = 6;
+/** A command that shares more text than this with the options of an earlier one links to that command. */
+const REPEATED_CHARACTERS_MAX = 400;
 
 const isSignIn = ({ helpGroupHeading }: Option): boolean => helpGroupHeading === SIGN_IN_GROUP;
 
@@ -17,6 +19,7 @@ export function commandReference(): string {
   const commands = phr.commands.map((command) => (command.name() === 'devnet' ? devnet : command));
   const signIn = phr.commands.find((command) => command.name() === 'export')?.options.filter(isSignIn) ?? [];
   const common = commonOptions(commands.flatMap((top) => allCommands(top)));
+  const describedBy = new Map<string, string>();
   return [
     '## Overview',
     codeBlock(helpOf(phr)),
@@ -29,7 +32,7 @@ export function commandReference(): string {
     ...commands.flatMap((top) =>
       allCommands(top).flatMap((command) => [
         `${command === top ? '##' : '###'} ${commandPath(command)}`,
-        ...commandSection(command, new Set(common.map(optionLine))),
+        ...commandSection(command, new Set(common.map(optionLine)), describedBy),
       ]),
     ),
   ].join('\n\n');
@@ -48,10 +51,21 @@ function commonOptions(commands: readonly Command[]): Option[] {
     .toSorted((a, b) => a.flags.localeCompare(b.flags, 'en'));
 }
 
-function commandSection(command: Command, commonLines: ReadonlySet<string>): string[] {
+/** `describedBy` has the first command that printed each option, and gains this command's options. */
+function commandSection(
+  command: Command,
+  commonLines: ReadonlySet<string>,
+  describedBy: Map<string, string>,
+): string[] {
   const isCommon = (option: Option): boolean => !isSignIn(option) && commonLines.has(optionLine(option));
   const options = command.options.filter(({ hidden }) => !hidden);
-  const own = options.filter((option) => !isCommon(option) && !isSignIn(option));
+  const path = commandPath(command);
+  const specific = options.filter((option) => !isCommon(option) && !isSignIn(option));
+  const homes = [...Map.groupBy(specific, (option) => describedBy.get(optionLine(option)) ?? path)].filter(
+    ([home, group]) => home !== path && optionList(group).length > REPEATED_CHARACTERS_MAX,
+  );
+  const own = specific.filter((option) => !homes.some(([, group]) => group.includes(option)));
+  for (const line of own.map(optionLine)) if (!describedBy.has(line)) describedBy.set(line, path);
   const shared = [
     ...options.filter(isCommon).map(({ long }) => `\`${long}\``),
     ...(options.some(isSignIn) ? ['[sign-in options](#sign-in-options)'] : []),
@@ -64,6 +78,10 @@ function commandSection(command: Command, commonLines: ReadonlySet<string>): str
       ...(heading === undefined || heading === 'Options:' ? [] : [heading]),
       optionList(group),
     ]),
+    ...homes.map(
+      ([home, group]) =>
+        `As for [${home}](#${home.replaceAll(' ', '-')}): ${group.map(({ long }) => `\`${long}\``).join(', ')}.`,
+    ),
     ...(shared.length === 0 ? [] : [`Common options: ${shared.join(', ')}.`]),
   ];
 }
