@@ -148,8 +148,7 @@ export async function* bundleOf(
 /** Streams a Binary (http://hl7.org/fhir/R4/binary.html), holding only a few hundred kilobytes in memory. */
 async function* binaryOf({ contentType, pieces }: ExportFile): AsyncGenerator<Uint8Array> {
   yield utf8(`{"resourceType":"Binary","contentType":${JSON.stringify(contentType)},"data":"`);
-  for await (const block of readFixedBlocks(pieces(), { bytesRead: 0 }, BASE64_BYTES))
-    yield utf8(toBase64(block));
+  for await (const block of readFixedBlocks(pieces(), BASE64_BYTES)) yield utf8(toBase64(block));
   yield utf8('"}');
 }
 

@@ -2,6 +2,8 @@ import { RecordsError } from '../records-error.ts';
 import { isAppleEcg } from './apple-health/ecg.ts';
 import { detectUtf16 } from '../streams/text-decoding.ts';
 import type { ImportFormat } from './import-item.ts';
+import { tryParseJson } from '../json-bytes.ts';
+import { utf8 } from '#crypto';
 
 export type DetectedFormat = Exclude<ImportFormat, 'folder'> | 'gzip';
 
@@ -9,8 +11,8 @@ const AS_CSV = 'open it and save it as .xlsx or CSV';
 
 const NO_ARCHIVE = 'an archive that is not read here: unpack it first';
 
-/** Signatures of files that are not importable data, with their familiar names. */
-const OTHERS: readonly (readonly [string, string])[] = [
+/** Signatures of files that are not importable data, with their familiar names. Some start at an offset. */
+const OTHERS: readonly (readonly [signature: string, is: string, offset?: number])[] = [
   ['%PDF', 'a PDF'],
   ['\u0089PNG', 'a picture'],
   ['\u00FF\u00D8\u00FF', 'a picture'],
@@ -26,14 +28,12 @@ const OTHERS: readonly (readonly [string, string])[] = [
   ['PK\u0005\u0006', 'an empty archive'],
   ['Rar!', NO_ARCHIVE],
   ["7z\u00BC\u00AF'", NO_ARCHIVE],
-];
-/** Signatures that start at an offset. */
-const OTHERS_LATER: readonly (readonly [number, string, string])[] = [
-  [4, 'ftyp', 'a picture or video'],
-  [257, 'ustar\0', NO_ARCHIVE],
-  [257, 'ustar  \0', NO_ARCHIVE],
-  [8, '.FIT', 'a FIT file of a sports watch: export it as CSV in the app of the watch'],
-  [128, 'DICM', 'a DICOM image'],
+
+  ['ftyp', 'a picture or video', 4],
+  ['ustar\0', NO_ARCHIVE, 257],
+  ['ustar  \0', NO_ARCHIVE, 257],
+  ['.FIT', 'a FIT file of a sports watch: export it as CSV in the app of the watch', 8],
+  ['DICM', 'a DICOM image', 128],
 ];
 
 /**
@@ -45,16 +45,17 @@ const ZIP_SIGNATURES = ['PK\u0003\u0004', 'PK\u0007\u0008PK', 'PK00PK'];
 /** The supported methods: stored and DEFLATE. */
 export const ZIP_COMPRESSION_METHODS: readonly number[] = [0, 8];
 
+export const hasSignature = (head: Uint8Array, signature: string, at = 0): boolean =>
+  String.fromCodePoint(...head.subarray(at, at + signature.length)) === signature;
+
 const CONTROLS_SHARE_MAX = 0.05;
 
 /** Whether the data is text, which has few control characters in any encoding. */
 function isText(head: Uint8Array): boolean {
   if (detectUtf16(head) !== undefined) return true;
   const sample = head.subarray(0, 4096);
-  const share = (test: (byte: number) => boolean): number => sample.filter(test).length / sample.length;
-  return (
-    share((byte) => byte === 0x7f || (byte < 0x20 && (byte < 0x09 || byte > 0x0d))) <= CONTROLS_SHARE_MAX
-  );
+  const controls = sample.filter((byte) => byte === 0x7f || byte < 0x09 || (byte > 0x0d && byte < 0x20));
+  return controls.length / sample.length <= CONTROLS_SHARE_MAX;
 }
 
 /** Decodes the start of a file in any encoding. ASCII letters are enough to tell formats apart. */
@@ -118,12 +119,8 @@ function kindOfJson(text: string, isWhole: boolean, name: string): DetectedForma
   // A single line is either a bundle or the first record of an NDJSON file.
   if (end < 0 || text.slice(end).trim() === '') return isNamedLines && !isWhole ? 'ndjson' : 'bundle';
   const first = text.slice(0, end).trim();
-  try {
-    JSON.parse(first);
-    return 'ndjson';
-  } catch {
-    return isNamedLines && !/^[[{]$|[,[{]$/.test(first) ? 'ndjson' : 'bundle';
-  }
+  if (tryParseJson(utf8(first)) !== undefined) return 'ndjson';
+  return isNamedLines && !/[,[{]$/.test(first) ? 'ndjson' : 'bundle';
 }
 
 /**
@@ -133,13 +130,8 @@ function kindOfJson(text: string, isWhole: boolean, name: string): DetectedForma
  */
 export function detectFormat(head: Uint8Array, isWhole: boolean, name: string): DetectedFormat {
   if (head[0] === 0x1f && head[1] === 0x8b) return 'gzip';
-  const start = String.fromCodePoint(...head.subarray(0, 16));
-  if (ZIP_SIGNATURES.some((signature) => start.startsWith(signature))) return kindOfArchive(head);
-  const other = OTHERS.find(([signature]) => start.startsWith(signature));
-  const later = OTHERS_LATER.find(
-    ([at, signature]) => String.fromCodePoint(...head.subarray(at, at + signature.length)) === signature,
-  );
-  const is = other?.[1] ?? later?.[2];
+  if (ZIP_SIGNATURES.some((signature) => hasSignature(head, signature))) return kindOfArchive(head);
+  const [, is] = OTHERS.find(([signature, , at]) => hasSignature(head, signature, at)) ?? [];
   if (is !== undefined) throw new RecordsError('format-unknown', { is });
   const text = textOfHead(head);
   if (text === '' && isWhole) throw new RecordsError('format-unknown', { is: 'an empty file' });

@@ -4,7 +4,7 @@ import type { Origin, StoredForm } from '../identity/origin.ts';
 import { fileDetailsAgree } from '../identity/details.ts';
 import type { ParsedItem } from './import-item.ts';
 import type { OpenRecordsOptions } from './parse-file.ts';
-import { readAllBytes, type ByteCounter, type ByteSource } from '../streams/byte-reader.ts';
+import { readAllBytes, type ByteSource } from '../streams/byte-reader.ts';
 import { detectUtf16 } from '../streams/text-decoding.ts';
 import { resolveTimeZoneInput } from '../datatypes/time-zone.ts';
 import { withoutBom } from '../json-bytes.ts';
@@ -35,9 +35,8 @@ type Rejection = Extract<ParsedItem, { kind: 'reject' }>;
 export async function* parseHl7File(
   source: ByteSource,
   answers: OpenRecordsOptions,
-  counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
-  const read = await readAllBytes(source, counter, FILE_BYTES_MAX);
+  const read = await readAllBytes(source, FILE_BYTES_MAX);
   const utf16 = detectUtf16(read);
   const file = utf16 === undefined ? withoutBom(read) : utf8(new TextDecoder(utf16).decode(read));
   // An editor that saves the file as Unicode does not update MSH-18.

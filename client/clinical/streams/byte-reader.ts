@@ -1,24 +1,25 @@
 import { RecordsError } from '../records-error.ts';
 
-/** Progress through a file: a parser adds to it, and each import item reports it. */
+/** Progress through a file. */
 export interface ByteCounter {
   bytesRead: number;
 }
 
-/**
- * Reads a whole source into memory. The counter must start at zero.
- *
- * @throws RecordsError `too-large`
- */
-export async function readAllBytes(
-  source: ByteSource,
-  counter: ByteCounter,
-  bytesMax: number,
-): Promise<Uint8Array> {
+export const SLICE_BYTES = 16 * 1024;
+
+/** Cuts a source's chunks into small slices, without copying them. */
+export async function* readSlices(source: ByteSource): AsyncGenerator<Uint8Array> {
+  for await (const chunk of source)
+    for (let at = 0; at < chunk.length; at += SLICE_BYTES) yield chunk.subarray(at, at + SLICE_BYTES);
+}
+
+/** Reads a whole source into memory. @throws RecordsError `too-large` */
+export async function readAllBytes(source: ByteSource, bytesMax: number): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
+  let length = 0;
   for await (const part of source) {
-    counter.bytesRead += part.length;
-    if (counter.bytesRead > bytesMax) throw new RecordsError('too-large', { bytesMax });
+    length += part.length;
+    if (length > bytesMax) throw new RecordsError('too-large', { bytesMax });
     parts.push(new Uint8Array(part));
   }
   return joinBytes(parts);

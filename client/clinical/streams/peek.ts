@@ -37,11 +37,16 @@ export async function peek(source: ByteSource): Promise<Peeked> {
   return { head: head.subarray(0, PEEK_BYTES), isWhole, source: all() };
 }
 
-/** Returns the start of a source and closes it. */
-export async function peekOnly(source: ByteSource): Promise<Omit<Peeked, 'source'>> {
-  const { source: all, ...beginning } = await peek(source);
+/** The start of a file, and a way to read all of it. */
+export interface PeekedFile extends Omit<Peeked, 'source'> {
+  readonly open: () => ByteSource;
+}
+
+/** Reads the start of a file and closes it. A small file is not opened again. */
+export async function peekFile(open: () => ByteSource): Promise<PeekedFile> {
+  const { source, head, isWhole } = await peek(open());
   // Start the generator before closing it, or its `finally` block would not run.
-  await all.next();
-  await all.return(undefined);
-  return beginning;
+  await source.next();
+  await source.return(undefined);
+  return { head, isWhole, open: isWhole ? () => [head] : open };
 }

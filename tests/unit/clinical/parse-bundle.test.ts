@@ -123,6 +123,6 @@ function* reusedBuffer() {
 it('reads a source that reuses its Buffer', async () => {
   const bytes = Uint8Array.of(1, 2, 3);
   expect((await peek(reusedBuffer())).head).toEqual(bytes);
-  expect(await readAllBytes(reusedBuffer(), { bytesRead: 0 }, 3)).toEqual(bytes);
+  expect(await readAllBytes(reusedBuffer(), 3)).toEqual(bytes);
   expect((await readByteLines(reusedBuffer(), { bytesRead: 0 }, 3).next()).value).toEqual({ line: 1, bytes });
 });

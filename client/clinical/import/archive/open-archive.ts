@@ -7,20 +7,21 @@ import { detectFormat } from '../detect-format.ts';
 import {
   openFolderFile,
   seekableFolderFile,
+  sizeOf,
   type FolderFile,
   type ImportDocument,
 } from '../documents/import-document.ts';
 import { isExportArchive, openExportArchive } from '../fhir/exported-files.ts';
-import type { ParsedItem } from '../import-item.ts';
+import { rejection, type ParsedItem } from '../import-item.ts';
 import { exceededLimit } from '../limits.ts';
-import { parseFile, type OpenRecordsOptions } from '../parse-file.ts';
-import type { ByteCounter, ByteSource } from '../../streams/byte-reader.ts';
-import { peek, peekOnly } from '../../streams/peek.ts';
+import { parseFile, withProgress, type OpenRecordsOptions } from '../parse-file.ts';
+import type { ByteSource } from '../../streams/byte-reader.ts';
+import { peekFile } from '../../streams/peek.ts';
 import type { SeekableFile } from '../../streams/seekable-file.ts';
 import { StepSourceByDay } from '../table/step-deduplication.ts';
-import { gunzip } from './gzip.ts';
+import { gunzip, withoutGzipSuffix } from './gzip.ts';
 import { restrictedFiles } from './restricted-files.ts';
-import { sortFolder, type SkippedFile, type SortedFolder } from './sort-folder.ts';
+import { folderOf, sortFolder, type SkippedFile, type SortedFolder } from './sort-folder.ts';
 import { UnpackBudget } from './unpack-budget.ts';
 import { listZip, verifyMember } from './zip.ts';
 
@@ -45,28 +46,22 @@ export interface FolderItems {
 export async function openArchive(
   file: SeekableFile,
   options: OpenRecordsOptions,
-  counter: ByteCounter,
+  onRead: (position: number) => void,
 ): Promise<FolderItems> {
   const budget = new UnpackBudget(file.size);
-  const contents = await unpackAll(
-    await unzipFolder(file, '', budget, options.member?.isRestricted),
-    budget,
-    1,
-  );
-  return readFolder(contents, file.size, options, counter);
+  const folder = await unzipFolder(file, '', budget, options.member?.isRestricted);
+  return readFolder(await unpackAll(folder, budget, 1), file.size, options, onRead);
 }
 
 /** Opens a classified folder. A damaged compressed file is reported, and the other files are still read. */
 export async function openSortedFolder(
   folder: SortedFolder,
   options: OpenRecordsOptions,
-  counter: ByteCounter,
+  onRead: (position: number) => void,
 ): Promise<FolderItems> {
   const size = sizeOf(folder.data);
-  return readFolder(await unpackAll(folder, new UnpackBudget(size), 0), size, options, counter);
+  return readFolder(await unpackAll(folder, new UnpackBudget(size), 0), size, options, onRead);
 }
-
-const sizeOf = (files: readonly FolderFile[]): number => files.reduce((sum, { size }) => sum + size, 0);
 
 /** Classifies the members of an archive, and verifies the checksum of each member that is used. */
 async function unzipFolder(
@@ -93,10 +88,7 @@ async function unpackAll(folder: SortedFolder, budget: UnpackBudget, depth: numb
   const all = await unpackNested(folder, budget, depth);
   const data = new Set(all.data);
   if (all.documents.length === 0 || folder.data.every((file) => data.has(file))) return all;
-  const restricted = await restrictedFiles(
-    [...data, ...all.documents.flatMap(({ files }) => files)],
-    new Map(),
-  );
+  const restricted = await restrictedFiles([...data, ...all.documents.flatMap(({ files }) => files)]);
   const documents = all.documents.map((one) =>
     one.files.some((file) => restricted.has(file)) ? asRestricted(one) : one,
   );
@@ -122,22 +114,20 @@ async function unpackNested(
   budget: UnpackBudget,
   depth: number,
 ): Promise<SortedFolder> {
-  const parts: SortedFolder[] = [];
-  for (const file of folder.data) {
+  const data: FolderFile[] = [];
+  const parts = [folder];
+  for (const file of folder.data)
     try {
       const inner = await unpack(file, budget, depth);
-      parts.push(
-        inner ? await unpackNested(inner, budget, depth + 1) : { data: [file], documents: [], skipped: [] },
-      );
+      if (inner) parts.push(await unpackNested(inner, budget, depth + 1));
+      for (const one of inner ? (parts.at(-1)?.data ?? []) : [file]) data.push(one);
     } catch (error) {
-      if (!(error instanceof RecordsError)) throw error;
       parts.push({ data: [], documents: [], skipped: [skippedFor(file.name, error)] });
     }
-  }
   return {
-    data: parts.flatMap(({ data }) => data),
-    documents: [folder, ...parts].flatMap(({ documents }) => documents),
-    skipped: [folder, ...parts].flatMap(({ skipped }) => skipped),
+    data,
+    documents: parts.flatMap((one) => one.documents),
+    skipped: parts.flatMap((one) => one.skipped),
   };
 }
 
@@ -147,7 +137,7 @@ async function unpack(
   budget: UnpackBudget,
   depth: number,
 ): Promise<SortedFolder | undefined> {
-  const { head, isWhole } = await peekOnly(file.open());
+  const { head, isWhole } = await peekFile(file.open);
   if (isExportArchive(head) && file.attached === undefined) {
     const { bundle, files } = await openExportArchive(await openFolderFile(file));
     const data = [{ ...file, ...seekableFolderFile(file.name, bundle, file.modifiedMs), attached: files }];
@@ -164,73 +154,70 @@ async function unpack(
     budget.spend(length);
     size += length;
   }
-  const name = file.name.replace(/\.gz(?:ip)?$/i, '');
+  const name = withoutGzipSuffix(file.name);
   const { modifiedMs, isRestricted = false } = file;
   return await sortFolder([{ name, size, modifiedMs, isRestricted, isSupported: true, open }]);
 }
 
-function skippedFor(name: string, error: RecordsError): SkippedFile {
-  const { code } = error;
-  const isDamaged = code === 'file-damaged' || code === 'breaks-off';
+/** Reports a file by its fault, and throws any other error again. */
+function skippedFor(name: string, error: unknown): SkippedFile {
+  if (!(error instanceof RecordsError)) throw error;
+  if (error.code === 'too-large') return { name, code: error.code, ...exceededLimit(error) };
   return {
     name,
-    code: isDamaged ? 'file-damaged' : code === 'too-large' ? code : 'file-unknown',
-    ...exceededLimit(error),
+    code: ['file-damaged', 'breaks-off'].includes(error.code) ? 'file-damaged' : 'file-unknown',
   };
 }
 
-/** @param size the counter's final value */
+/** @param size the last position that is reported */
 function readFolder(
   { data, documents, skipped }: SortedFolder,
   size: number,
   options: OpenRecordsOptions,
-  counter: ByteCounter,
+  onRead: (position: number) => void,
 ): FolderItems {
   const total = Math.max(1, sizeOf(data));
-  let done = 0;
-  const counted = async function* (source: ByteSource): AsyncGenerator<Uint8Array> {
-    for await (const chunk of source) {
-      done += chunk.length;
-      counter.bytesRead = Math.floor((done / total) * size);
-      yield chunk;
-    }
-  };
+  const parse = (lost: readonly SkippedFile[]): FolderItems['items'] =>
+    parseFiles(data, lost, options, (done) => onRead(Math.floor((done / total) * size)));
   if (options.keepsDocuments === true) {
     const { kept = [], others = [] } = Object.groupBy(documents, ({ name }) =>
       options.ownership?.excludesDocument(name) ? 'others' : 'kept',
     );
     const left = others.map(({ name }): SkippedFile => ({ name, code: 'other-person' }));
-    return { items: parseFiles(data, [...skipped, ...left], options, counted), documents: kept };
+    return { items: parse([...skipped, ...left]), documents: kept };
   }
   const unread = documents.map(({ name }): SkippedFile => ({ name, code: 'file-unknown' }));
-  const reported = skipped.filter(({ code }) => code !== 'system-file');
-  return { items: parseFiles(data, [...reported, ...unread], options, counted), documents: [] };
+  return {
+    items: parse([...skipped.filter(({ code }) => code !== 'system-file'), ...unread]),
+    documents: [],
+  };
 }
 
 async function* parseFiles(
   files: readonly FolderFile[],
   skipped: readonly SkippedFile[],
   { stepDays = new StepSourceByDay(), ...options }: OpenRecordsOptions,
-  counted: (source: ByteSource) => ByteSource,
+  onRead: (position: number) => void,
 ): AsyncGenerator<ParsedItem> {
   await stepDays.survey(files, async ({ name, open }) => {
-    const { head, isWhole } = await peekOnly(open());
-    const kind = detectFormat(head, isWhole, name);
+    const file = await peekFile(open);
+    const kind = detectFormat(file.head, file.isWhole, name);
     if (kind !== 'csv' && kind !== 'xlsx' && kind !== 'json') throw new RecordsError('no-table');
-    const file = { head, source: open(), reopen: open };
-    return parseFile(kind, file, { ...options, name, form: undefined }, { bytesRead: 0 });
+    return parseFile(kind, file, { ...options, name, form: undefined });
   });
   const together = { earlier: new EarlierRecords(), ...options, stepDays };
   const lost = [...skipped];
   let failure: RecordsError | undefined;
+  let done = 0;
   for (const member of files) {
-    const { name, open } = member;
+    const { name, open, size } = member;
+    const start = (done += size) - size;
     try {
-      const file = { ...(await peek(counted(open()))), reopen: open };
+      const file = withProgress(await peekFile(open), (position) => onRead(start + position));
       const kind = detectFormat(file.head, file.isWhole, name);
       if (kind === 'zip' || kind === 'gzip') throw new RecordsError('file-damaged');
       const form = options.form && formOfMember(options.form, name);
-      for await (const item of parseFile(kind, file, { ...together, name, member, form }, { bytesRead: 0 }))
+      for await (const item of parseFile(kind, file, { ...together, name, member, form }))
         yield { ...item, part: name };
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
@@ -258,18 +245,13 @@ function formOfMember(form: NonNullable<OpenRecordsOptions['form']>, part: strin
 }
 
 function* rejectsFor(skipped: readonly SkippedFile[]): Generator<ParsedItem> {
-  const folderOf = ({ name }: SkippedFile): string => name.replace(/[^/]*$/, '') || './';
-  for (const group of Map.groupBy(skipped, (file) => `${file.code} ${folderOf(file)}`).values()) {
+  const placeOf = ({ name }: SkippedFile): string => folderOf(name) || './';
+  for (const group of Map.groupBy(skipped, (file) => `${file.code} ${placeOf(file)}`).values()) {
     const [first] = group;
     if (first !== undefined && first.limit === undefined && group.length > NAMED_MAX)
-      yield {
-        kind: 'reject',
-        line: 1,
-        code: first.code,
-        about: { column: folderOf(first), count: group.length },
-      };
+      yield rejection(1, first.code, { column: placeOf(first), count: group.length });
     else
       for (const { name, code, limit } of group)
-        yield { kind: 'reject', line: 1, code, about: { column: name, ...(limit && { limit }) } };
+        yield rejection(1, code, { column: name, ...(limit && { limit }) });
   }
 }

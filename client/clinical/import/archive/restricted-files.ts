@@ -4,7 +4,6 @@ import { attachmentsIn } from '../../datatypes/attachments.ts';
 import { withOrigin } from '../../identity/origin.ts';
 import { RecordsError } from '../../records-error.ts';
 import { objectsOf, textOf } from '../../resource.ts';
-import { peekOnly } from '../../streams/peek.ts';
 import { readFixedBlocks } from '../../streams/text-decoding.ts';
 import { withholdingOf } from '../../withholding.ts';
 import { readCdaRestriction } from '../cda/restriction.ts';
@@ -14,6 +13,7 @@ import type { XdmEntry } from '../documents/xdm.ts';
 import { parseFile } from '../parse-file.ts';
 import { gunzip } from './gzip.ts';
 import { UnpackBudget } from './unpack-budget.ts';
+import { peekFile } from '../../streams/peek.ts';
 
 const JSON_FILE = /\.(?:json|ndjson|jsonl)(?:\.gz)?$/i;
 const XML_FILE = /\.(?:xml|cda|ccda?)(?:\.gz)?$/i;
@@ -45,9 +45,10 @@ export function keysOf(address: string, holder: string): string[] {
 /** The addresses of the attachments of a file's restricted entries. */
 async function* restrictedAddresses(
   file: FolderFile,
-  isRestricted: boolean,
+  isListed: boolean,
   budget: UnpackBudget,
 ): AsyncGenerator<string> {
+  const isRestricted = isListed || file.isRestricted === true;
   const name = file.name.replace(/\.gz$/i, '');
   async function* open(): AsyncGenerator<Uint8Array> {
     if (name === file.name) return yield* file.open();
@@ -57,16 +58,14 @@ async function* restrictedAddresses(
     }
   }
   try {
-    const { head, isWhole } = await peekOnly(open());
-    const format = detectFormat(head, isWhole, name);
+    const peeked = await peekFile(open);
+    const format = detectFormat(peeked.head, peeked.isWhole, name);
     if (format === 'cda') return yield* (await readCdaRestriction(open(), isRestricted))?.addresses ?? [];
     // JSON with sorted keys may name its type too late to be detected as FHIR.
-    const kind = format === 'json' && !isWhole ? 'bundle' : format;
+    const kind = format === 'json' && !peeked.isWhole ? 'bundle' : format;
     if (kind !== 'bundle' && kind !== 'ndjson' && kind !== 'fhir-xml') return;
     const options = { name, subject: 'Patient/any', member: { isRestricted } };
-    for await (const item of parseFile(kind, { head, source: open(), reopen: open }, options, {
-      bytesRead: 0,
-    })) {
+    for await (const item of parseFile(kind, peeked, options)) {
       if (item.kind !== 'record') continue;
       const { resource, origin } = item;
       const urls = [resource, ...objectsOf(resource['contained'])]
@@ -83,7 +82,7 @@ async function* restrictedAddresses(
 /** The files that XDM metadata restricts, the attachments of restricted entries, and the copies of both. */
 export async function restrictedFiles(
   files: readonly FolderFile[],
-  described: ReadonlyMap<string, XdmEntry>,
+  described: ReadonlyMap<string, XdmEntry> = new Map(),
 ): Promise<Set<FolderFile>> {
   const keys = new Set([...described.keys()].filter((key) => described.get(key)?.isRestricted));
   const present = new Set(files.map(({ name }) => pathKey(name)));
@@ -92,11 +91,7 @@ export async function restrictedFiles(
   const budget = new UnpackBudget(0);
   if (files.length > 1 && !files.every(({ name }) => JSON_FILE.test(name)))
     for (const file of files.filter(({ name }) => JSON_FILE.test(name) || XML_FILE.test(name)))
-      for await (const address of restrictedAddresses(
-        file,
-        file.isRestricted === true || keys.has(pathKey(file.name)),
-        budget,
-      )) {
+      for await (const address of restrictedAddresses(file, keys.has(pathKey(file.name)), budget)) {
         const candidates = keysOf(address, file.name);
         const found = candidates.find((key) => present.has(key));
         if (found !== undefined) keys.add(found);
@@ -116,7 +111,6 @@ export async function restrictedFiles(
 
 async function digestOf({ open }: FolderFile): Promise<string> {
   let digest: Uint8Array = new Uint8Array(0);
-  for await (const block of readFixedBlocks(open(), { bytesRead: 0 }))
-    digest = sha256(concatBytes(digest, block));
+  for await (const block of readFixedBlocks(open())) digest = sha256(concatBytes(digest, block));
   return toHex(digest);
 }

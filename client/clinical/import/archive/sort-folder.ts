@@ -1,9 +1,8 @@
 /** Classifies each file in a folder or an archive: it is read as records, kept as a document, or skipped. */
-import { utf8 } from '#crypto';
 import { RecordsError } from '../../records-error.ts';
 import { DOCUMENT_BYTES_MAX as CDA_BYTES_MAX } from '../cda/cda-parser.ts';
-import { detectFormat } from '../detect-format.ts';
-import { isDicom, readDicomStudy, type DicomStudy } from '../documents/dicom.ts';
+import { detectFormat, hasSignature } from '../detect-format.ts';
+import { readDicomStudy, type DicomStudy } from '../documents/dicom.ts';
 import {
   dicomDocument,
   fileDocument,
@@ -16,11 +15,11 @@ import { readXdmEntries, type XdmEntry } from '../documents/xdm.ts';
 import { isExportArchive, parseExportedPath } from '../fhir/exported-files.ts';
 import type { RejectCode } from '../import-item.ts';
 import type { ImportLimit } from '../limits.ts';
-import { peekOnly } from '../../streams/peek.ts';
 import type { SeekableFile } from '../../streams/seekable-file.ts';
 import { skimTextStream } from '../../streams/text-decoding.ts';
 import { parseCsv } from '../table/csv-parser.ts';
 import { keysOf, pathKey, restrictedFiles } from './restricted-files.ts';
+import { peekFile } from '../../streams/peek.ts';
 
 /** FHIR's limit for an attachment. */
 const DOCUMENT_BYTES_MAX = 2 ** 31 - 1;
@@ -55,7 +54,7 @@ export interface SortedFolder<File extends FolderFile = FolderFile> {
 
 type Kind = 'data' | 'pdf' | 'other' | DicomStudy;
 
-const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/') + 1);
+export const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/') + 1);
 
 /**
  * Classifies the files, reading the start of any file whose name does not reveal its kind.
@@ -138,9 +137,9 @@ function reasonToSkip(
 async function kindOf(file: FolderFile, isOnDisc: boolean): Promise<Kind> {
   // Skip the tables, JSON and archives that belong to a disc's viewer.
   if (!isOnDisc && DATA_FILE.test(file.name)) return 'data';
-  const { head, isWhole } = await peekOnly(file.open());
+  const { head, isWhole } = await peekFile(file.open);
   if (isExportArchive(head)) return 'data';
-  if (isDicom(head)) return readDicomStudy(head);
+  if (hasSignature(head, 'DICM', 128)) return readDicomStudy(head);
   try {
     const format = detectFormat(head, isWhole, file.name);
     // A CDA document that is too large for a record is kept as an attached file instead.
@@ -159,11 +158,8 @@ async function kindOf(file: FolderFile, isOnDisc: boolean): Promise<Kind> {
 
 /** Whether a text is a table of readings, like the .txt files of some meters, and not a note. @throws RecordsError */
 async function isTable(head: Uint8Array): Promise<boolean> {
-  let text = '';
-  for await (const piece of skimTextStream([head], { bytesRead: 0 })) text += piece;
-  const source = [utf8(text)];
   let hasValues = false;
-  for await (const item of parseCsv(source, { subject: 'Patient/any' }, { bytesRead: 0 }, () => source))
+  for await (const item of parseCsv(() => skimTextStream([head]), { subject: 'Patient/any' }))
     if (item.kind === 'record') return true;
     else hasValues ||= !['no-value', 'no-rows', 'bad-time'].includes(item.code);
   return hasValues;

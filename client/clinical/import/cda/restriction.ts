@@ -30,7 +30,7 @@ export async function readCdaRestriction(
     else if (name === 'reference' && found.isInMedia) addresses.push(said('value'));
   });
   parser.on('closetag', ({ name }) => void (found.isInMedia &&= !MEDIA.test(name)));
-  for await (const text of skimTextStream(source, { bytesRead: 0 })) {
+  for await (const text of skimTextStream(source)) {
     if (found.root !== undefined || text.trimStart().startsWith('<')) parser.write(text);
     if (found.root !== 'ClinicalDocument') return undefined;
     if (errors > ERRORS_MAX) break;

@@ -1,6 +1,7 @@
 /** The DICOM header tags (PS3.10) that describe a study. */
 import dicomParser, { type DataSet } from 'dicom-parser';
 import { calendarDay } from './file-names.ts';
+import { lookupOwn } from '../../resource.ts';
 
 const TAGS = {
   characterSet: 'x00080005',
@@ -38,9 +39,6 @@ export interface DicomStudy {
   readonly person: string;
 }
 
-export const isDicom = (head: Uint8Array): boolean =>
-  String.fromCodePoint(...head.subarray(128, 132)) === 'DICM';
-
 /** @param head the beginning of the file */
 export function readDicomStudy(head: Uint8Array): DicomStudy {
   const header = parseHeader(head);
@@ -53,7 +51,7 @@ export function readDicomStudy(head: Uint8Array): DicomStudy {
       .trim();
   };
   const characterSet = text(TAGS.characterSet).replace('ISO 2022 IR', 'ISO_IR');
-  const encoding = Object.hasOwn(ENCODINGS, characterSet) ? ENCODINGS[characterSet] : undefined;
+  const encoding = lookupOwn(ENCODINGS, characterSet);
   const modality = text(TAGS.modality);
   const description = text(TAGS.studyDescription, encoding) || text(TAGS.bodyPart);
   return {

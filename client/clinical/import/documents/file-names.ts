@@ -1,5 +1,5 @@
 /** Derives a title, a media type and possibly a date from a file name. */
-import { DAY_MS, MINUTE_MS } from '#base';
+import { DAY_MS } from '#base';
 
 /** Maximum title length in UTF-16 code units. */
 export const FILE_TITLE_LENGTH_MAX = 120;
@@ -94,10 +94,4 @@ export function daysInName(path: string): string[] {
     .flatMap(([, year, , month, day]) => calendarDay(`${year}${month}${day}`) ?? [])
     .toSorted()
     .toReversed();
-}
-
-/** The day of a modification time in this device's zone, or today if the time is implausible. */
-export function localDay(timeMs: number): string {
-  const date = new Date(timeMs > 0 && timeMs < Date.now() ? timeMs : Date.now());
-  return new Date(date.getTime() - date.getTimezoneOffset() * MINUTE_MS).toISOString().slice(0, 10);
 }

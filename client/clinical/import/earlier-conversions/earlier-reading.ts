@@ -7,7 +7,7 @@ import { withForm } from './earlier-forms.ts';
 
 /** Takes the rows of a table one by one, as `TableReader` does. */
 export interface RowSink {
-  readonly width: number | undefined;
+  readonly widthOf: () => number | undefined;
   push(row: SourceRow): Iterable<ParsedItem>;
   end(): Iterable<ParsedItem>;
 }
@@ -50,41 +50,25 @@ export class EarlierLines {
   }
 }
 
-/** Reads a table, and adds to each record the form that an earlier release gave it. */
-export class WithEarlierReading implements RowSink {
-  readonly #table: RowSink;
-  readonly #asEarlier: (row: SourceRow) => SourceRow;
-  /** Undefined once it has refused the table. */
-  #earlier: RowSink | undefined;
-  readonly #stored = new EarlierLines(mayBeSame);
-
-  /** @param asEarlier changes a row before the earlier reader gets it */
-  constructor(table: RowSink, earlier: RowSink, asEarlier = (row: SourceRow) => row) {
-    this.#asEarlier = asEarlier;
-    this.#table = table;
-    this.#earlier = earlier;
-  }
-
-  get width(): number | undefined {
-    return this.#table.width;
-  }
-
-  push(row: SourceRow): Iterable<ParsedItem> {
-    this.#readEarlier((earlier) => earlier.push(this.#asEarlier(row)));
-    return this.#stored.withForms(this.#table.push(row));
-  }
-
-  end(): Iterable<ParsedItem> {
-    this.#readEarlier((earlier) => earlier.end());
-    return this.#stored.withForms(this.#table.end());
-  }
-
-  #readEarlier(read: (earlier: RowSink) => Iterable<ParsedItem>): void {
+/**
+ * Reads a table, and adds to each record the form that an earlier release gave it.
+ * @param asEarlier changes a row before the earlier reader gets it
+ */
+export function withEarlierReading(
+  table: RowSink,
+  earlier: RowSink,
+  asEarlier: (row: SourceRow) => SourceRow,
+): RowSink {
+  const stored = new EarlierLines(mayBeSame);
+  let isRefused = false;
+  const read = (row?: SourceRow): Iterable<ParsedItem> => {
     try {
-      if (this.#earlier) this.#stored.add(read(this.#earlier));
+      if (!isRefused) stored.add(row ? earlier.push(asEarlier(row)) : earlier.end());
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
-      this.#earlier = undefined;
+      isRefused = true;
     }
-  }
+    return stored.withForms(row ? table.push(row) : table.end());
+  };
+  return { widthOf: table.widthOf, push: read, end: read };
 }

@@ -1,6 +1,6 @@
 import { equalBytes } from '#crypto';
 import { BUNDLE_BYTES_MAX } from '../../parse-bundle.ts';
-import { readAllBytes, type ByteCounter, type ByteSource } from '../../streams/byte-reader.ts';
+import { readAllBytes, type ByteSource } from '../../streams/byte-reader.ts';
 import { parseFhirJson } from '../fhir/json-parser.ts';
 import { xmlToJson } from '../fhir/xml-parser.ts';
 import type { ParsedItem } from '../import-item.ts';
@@ -8,18 +8,16 @@ import type { ParsedItem } from '../import-item.ts';
 /** Parses FHIR XML. A file that releases up to 0.6.0 misread is converted twice, to recognise what they stored. */
 export async function* parseXmlWithEarlierForms(
   source: ByteSource,
-  counter: ByteCounter,
   encoding?: string,
 ): AsyncGenerator<ParsedItem> {
-  const xml = await readAllBytes(source, counter, BUNDLE_BYTES_MAX);
+  const xml = await readAllBytes(source, BUNDLE_BYTES_MAX);
   let corrections = 0;
   const parse = async (isCorrected: boolean): Promise<AsyncGenerator<ParsedItem, void>> => {
     const corrects = (): boolean => {
       corrections += 1;
       return isCorrected;
     };
-    const json = await xmlToJson([xml], { bytesRead: 0 }, corrects, encoding);
-    return parseFhirJson([json], { bytesRead: 0 });
+    return parseFhirJson([await xmlToJson(xml, corrects, encoding)]);
   };
   const items = await parse(true);
   if (corrections === 0) return yield* items;

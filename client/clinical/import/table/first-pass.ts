@@ -10,17 +10,17 @@ import { isNumber } from './proposals.ts';
 import type { TableImportOptions } from './table-options.ts';
 import { TablePeople } from './table-people.ts';
 import { TableReader } from './table-reader.ts';
-import type { SourceRow } from './table-row.ts';
+import type { SourceRow, TablePart } from './table-row.ts';
 import { TableSurvey } from './table-survey.ts';
-
-type Rows = (table: TableReader) => AsyncIterable<Iterable<SourceRow>> | Iterable<Iterable<SourceRow>>;
 
 /** The rows that are read again with the proposed answers, and how often. Each answer may uncover another question. */
 const TRIAL_ROWS_MAX = 500;
 const TRIALS_MAX = 6;
 
-/** @param rowsOf yields the rows in batches, each time from the start */
-export async function surveyTable(rowsOf: Rows, options: TableImportOptions): Promise<TableSurvey> {
+export async function surveyTable(
+  rowsOf: TablePart['rows'],
+  options: TableImportOptions,
+): Promise<TableSurvey> {
   const first: SourceRow[] = [];
   let survey = await readOnce(rowsOf, options, first);
   const lines = await impliedLines(survey, options);
@@ -95,7 +95,7 @@ function trialReply({ answer, code, proposed, choices, samples }: ImportQuestion
 
 /** @param first receives the first rows */
 async function readOnce(
-  rowsOf: Rows,
+  rowsOf: TablePart['rows'],
   options: TableImportOptions,
   first: SourceRow[] = [],
 ): Promise<TableSurvey> {
@@ -110,7 +110,7 @@ async function readOnce(
     for (const item of items) if (questionIn(item)) survey.questions.push(item);
   };
   try {
-    for await (const rows of rowsOf(table)) {
+    for await (const rows of rowsOf(table.widthOf)) {
       options.signal?.throwIfAborted();
       for (const row of rows) {
         if (first.length < TRIAL_ROWS_MAX) first.push(row);

@@ -7,14 +7,14 @@ import { importAppUpload, isUnderstood } from '../apps/import-upload.ts';
 import { parseFhirJson } from '../fhir/json-parser.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { statedPerson, type StatedPerson } from '../stated-person.ts';
-import { readAllBytes, type ByteCounter, type ByteSource } from '../../streams/byte-reader.ts';
+import { readAllBytes, type ByteSource } from '../../streams/byte-reader.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
 import { isVitalRole, namesOtherEvent } from './column-names.ts';
 import { ownerIn, saysNothing } from './json-owner.ts';
 import { isPlannedWord } from './qualifiers.ts';
-import { isUnreadable, readParts, type TablePart } from './table-parts.ts';
+import { isUnreadable, readParts } from './table-parts.ts';
+import { COLUMNS_MAX, LIST_CELL, type SourceRow, type TablePart } from './table-row.ts';
 import type { TableImportOptions } from './table-options.ts';
-import { COLUMNS_MAX, LIST_CELL, type SourceRow } from './table-row.ts';
 
 /** Maximum depth searched for lists and values. Anything deeper in a row is reported as one cell. */
 const DEPTH_MAX = 4;
@@ -106,7 +106,7 @@ function* listsIn(value: unknown, path: readonly string[] = [], owner?: StatedPe
   const rows = Array.isArray(value) ? objectsOf(value) : [];
   if (rows.length > 0) {
     const named = path.filter((name) => !saysNothing(name));
-    yield { name: (named.length > 0 ? named : path).join('.'), owner, rows: () => rowsOf(rows, owner) };
+    yield { name: (named.length > 0 ? named : path).join('.'), owner, rows: () => [rowsOf(rows, owner)] };
   } else if (isObject(value) && path.length < DEPTH_MAX) {
     const nearest = ownerIn(value, owner);
     for (const [name, inner] of Object.entries(value)) yield* listsIn(inner, [...path, name], nearest);
@@ -125,15 +125,14 @@ const isFhir = (value: unknown): boolean =>
 export async function* parseJsonTable(
   source: ByteSource,
   options: TableImportOptions,
-  counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
-  const bytes = await readAllBytes(source, counter, BUNDLE_BYTES_MAX);
+  const bytes = await readAllBytes(source, BUNDLE_BYTES_MAX);
   // Invalid JSON is left to the FHIR parser, which reports the error.
   const value = tryParseJson(withoutBom(bytes));
   // Refuses nesting that is too deep.
   if (value !== undefined) jsonValueSpan(withoutBom(bytes), 0);
   const lists = isFhir(value) ? [] : [...listsIn(value)];
-  if (lists.length === 0) return yield* parseFhirJson([bytes], { bytesRead: 0 });
+  if (lists.length === 0) return yield* parseFhirJson([bytes]);
   if (lists.length > LISTS_MAX) throw new RecordsError('too-large', { entriesMax: LISTS_MAX });
   const upload = readAppUpload(value, options.nowMs ?? Date.now());
   const byName = new Map(lists.map((list) => [list.name, list]));

@@ -98,7 +98,7 @@ export class OfficePackage {
     parser.on('error', () => {
       throw new RecordsError('breaks-off', { line: 1 });
     });
-    for await (const text of skimTextStream(part.open(), { bytesRead: 0 })) {
+    for await (const text of skimTextStream(part.open())) {
       parser.write(text);
       yield;
     }

@@ -27,7 +27,7 @@ interface Worksheet {
    * Its rows, with each cell on one line, and one empty row for each gap.
    * @throws RecordsError `too-large`, `breaks-off`, before the first row
    */
-  readonly rows: () => AsyncGenerator<SourceRow>;
+  readonly rows: () => AsyncGenerator<SourceRow[]>;
 }
 
 /** A merged cell: `top` and `bottom` are lines, and `left` is its first column, from 0. */
@@ -162,7 +162,7 @@ async function readMergedCells(parts: OfficePackage, path: string | undefined): 
 async function* readRows(
   { parts, texts, formats, daysSince }: WorkbookParts,
   path: string | undefined,
-): AsyncGenerator<SourceRow> {
+): AsyncGenerator<SourceRow[]> {
   const ranges = await readMergedCells(parts, path);
   const cursor = new CellCursor();
   const rows: SourceRow[] = [];
@@ -217,5 +217,5 @@ async function* readRows(
       else if (name === 'row') endRow();
     },
   });
-  for await (const _ of pieces) yield* rows.splice(0);
+  for await (const _ of pieces) yield rows.splice(0);
 }

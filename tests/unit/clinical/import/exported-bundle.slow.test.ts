@@ -28,12 +28,12 @@ it('splits an export into its entries in chunks of any size, and notices when it
       const chunks = Array.from({ length: Math.ceil(file.length / size) }, (_, i) =>
         file.subarray(i * size, (i + 1) * size),
       );
-      const entries = await collect(exportedEntries(chunks, { bytesRead: 0 }));
+      const entries = await collect(exportedEntries(chunks));
       expect(entries.map(({ bytes }): unknown => JSON.parse(new TextDecoder().decode(bytes)))).toMatchObject(
         resources.map((resource) => ({ resource })),
       );
       const short = file.subarray(0, 1 + (cut % (file.length - 2)));
-      await expect(collect(exportedEntries([short], { bytesRead: 0 }))).rejects.toMatchObject({
+      await expect(collect(exportedEntries([short]))).rejects.toMatchObject({
         code: 'breaks-off',
       });
     }),

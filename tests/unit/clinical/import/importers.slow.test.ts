@@ -351,7 +351,7 @@ describe('importAppleHealth', () => {
         yield utf8(generateAppleHealthExport(2_500, { seed: i, isFragment: true }));
       yield utf8('</HealthData>');
     };
-    for await (const item of importAppleHealth(source(), { subject })) {
+    for await (const item of (await openRecords(source, { subject, name: 'export.xml' })).items) {
       if (item.kind === 'record') count += 1;
       bytesRead = item.bytesRead;
     }

@@ -152,7 +152,7 @@ it("reports a workbook's hidden, merged and uncalculated content", async () => {
     ),
   );
   expect(sheets).toMatchObject([{ name: 'One', isHidden: true }]);
-  expect(await Array.fromAsync(sheets[0]!.rows())).toMatchObject([
+  expect((await Array.fromAsync(sheets[0]!.rows())).flat()).toMatchObject([
     { line: 1, fields: ['a < b', 'two lines _x0041_', '&'], covered: new Map() },
     { line: 2, fields: ['', '', '', '#ERROR'], covered: new Map([[0, 'a < b']]), uncalculated: [1] },
     { line: 1_048_575, fields: [] },

@@ -6,30 +6,23 @@ import { attachExportedFiles } from '../../../../client/clinical/import/fhir/exp
 import { parseFhirJson, parseFhirNdjson } from '../../../../client/clinical/import/fhir/json-parser.ts';
 import { parseCsv } from '../../../../client/clinical/import/table/csv-parser.ts';
 import type { TableImportOptions } from '../../../../client/clinical/import/table/table-options.ts';
+import { decodeTextStream } from '../../../../client/clinical/streams/text-decoding.ts';
 
-export function importBundle(source: ByteSource, options: ImportOptions = {}) {
-  const counter = { bytesRead: 0 };
-  return deduplicate('bundle', attachExportedFiles(parseFhirJson(source, counter)), counter, options);
-}
+const counter = { bytesRead: 0 };
 
-export function importNdjson(source: ByteSource, options: ImportOptions = {}) {
-  const counter = { bytesRead: 0 };
-  return deduplicate('ndjson', parseFhirNdjson(source, counter), counter, options);
-}
+export const importBundle = (source: ByteSource, options: ImportOptions = {}) =>
+  deduplicate('bundle', attachExportedFiles(parseFhirJson(source)), counter, options);
+
+export const importNdjson = (source: ByteSource, options: ImportOptions = {}) =>
+  deduplicate('ndjson', parseFhirNdjson(source), counter, options);
 
 export function importAppleHealth(source: ByteSource, options: ImportOptions & { subject: string }) {
-  const counter = { bytesRead: 0 };
-  const parsed = parseAppleHealthExport(source, options.subject, counter);
+  const parsed = parseAppleHealthExport(decodeTextStream(source), options.subject);
   return deduplicate('apple-health', parsed, counter, options);
 }
 
 export async function* importCsv(source: ByteSource, options: TableImportOptions) {
   const chunks = await Array.fromAsync(source, (chunk) => new Uint8Array(chunk));
-  const counter = { bytesRead: 0 };
-  yield* deduplicate(
-    'csv',
-    parseCsv(chunks, options, counter, () => chunks),
-    counter,
-    options,
-  );
+  const parsed = parseCsv(() => decodeTextStream(chunks, options.encoding), options);
+  yield* deduplicate('csv', parsed, counter, options);
 }

@@ -4,6 +4,7 @@ import { ImportForm } from '../../../../client/clinical/import/questions.ts';
 import { parseCsv } from '../../../../client/clinical/import/table/csv-parser.ts';
 import { StepSourceByDay } from '../../../../client/clinical/import/table/step-deduplication.ts';
 import { parseXlsx } from '../../../../client/clinical/import/table/xlsx-parser.ts';
+import { decodeTextStream } from '../../../../client/clinical/streams/text-decoding.ts';
 import { workbook } from './workbook-inputs.ts';
 
 const [DAY, NEXT] = ['2024-03-13', '2024-04-14'];
@@ -14,14 +15,9 @@ const sheet = (heading: string, value: string) => [
 
 /** Parses a workbook, or a CSV text whose rows end in `|`. */
 function parse(content: string | Uint8Array, options = {}) {
-  const isText = typeof content === 'string';
-  const source = [isText ? new TextEncoder().encode(content.replaceAll('|', '\n')) : content];
-  return (isText ? parseCsv : parseXlsx)(
-    source,
-    { subject: 'Patient/1', zone: 'UTC', ...options },
-    { bytesRead: 0 },
-    () => source,
-  );
+  const all = { subject: 'Patient/1', zone: 'UTC', ...options };
+  if (typeof content !== 'string') return parseXlsx([content], all);
+  return parseCsv(() => decodeTextStream([Buffer.from(content.replaceAll('|', '\n'))]), all);
 }
 
 const show = ({ valueString, valueQuantity, component, effectiveDateTime: time }) =>

@@ -9,7 +9,7 @@ async function join(pieces: AsyncIterable<string>): Promise<string> {
 }
 
 const decode = (bytes: Uint8Array, encoding?: string): Promise<string> =>
-  join(decodeTextStream([bytes], { bytesRead: 0 }, encoding));
+  join(decodeTextStream([bytes], encoding));
 
 const asks = (proposal: string) => ({ code: 'encoding-unknown', facts: { proposal } });
 
@@ -52,5 +52,5 @@ it('reads the same wherever the first accent falls', async () => {
 it('stops where a file changes its encoding, unless only its markup is wanted', async () => {
   const mixed = Buffer.concat([Buffer.from(TEXT.repeat(10_000)), Buffer.from('é<end>', 'latin1')]);
   await expect(decode(mixed, 'windows-1252')).rejects.toMatchObject({ code: 'encoding-mixed' });
-  expect(await join(skimTextStream([mixed], { bytesRead: 0 }))).toMatch(/<end>$/);
+  expect(await join(skimTextStream([mixed]))).toMatch(/<end>$/);
 });
