@@ -1,11 +1,11 @@
 import { encodeResource, type Authored } from '../fhir/encode-resource.ts';
 import { unreadColumns } from '../fhir/unread-columns.ts';
 import { RecordsError } from '../records-error.ts';
-import { equalBytes, utf8 } from '#crypto';
+import { utf8 } from '#crypto';
 import type { ParsedItem, RejectDetails } from './import-item.ts';
 import { digest64, digestHex } from '../identity/digest-set.ts';
-
-type Maker = (id: string) => Authored<'Observation'>;
+import type { MeasureContext } from '../fhir/measure.ts';
+import { withForms } from './earlier-conversions/earlier-forms.ts';
 
 /** A cell that has no field in the reading. */
 export interface RowNote {
@@ -19,7 +19,7 @@ export interface RowNote {
 /** A reading, with the key from which its id derives. */
 export interface ReadingForm {
   readonly key: string;
-  readonly make: Maker;
+  readonly make: (context: MeasureContext) => Authored<'Observation'>;
   /** Whether release 0.4.0 may have stored this form, and so with the row's notes. */
   readonly hadNotes?: boolean;
 }
@@ -32,55 +32,35 @@ export interface RowExtras {
   readonly earlier?: readonly ReadingForm[];
 }
 
-const idOf = (key: string): string => `r-${digestHex(digest64(key))}`;
+/** The same reading gets the same id in every import. */
+export const readingIdOf = (key: string): string => `r-${digestHex(digest64(key))}`;
 
-/**
- * Turns a reading into an Observation, or into a rejection that does not stop the import. The id is derived
- * from `key`, so the same reading gets the same id in every import.
- */
+/** Turns a reading into an Observation, or into a rejection that does not stop the import. */
 export function observationItem(
-  line: number,
-  key: string,
-  make: Maker,
-  about: RejectDetails = {},
+  { line, subject, effective }: { readonly line: number } & Pick<MeasureContext, 'subject' | 'effective'>,
+  reading: ReadingForm,
+  about: RejectDetails,
   { notes, earlier = [] }: RowExtras = {},
 ): ParsedItem {
+  const made = ({ key, make }: ReadingForm) =>
+    make({ id: readingIdOf(key), subject, effective, performer: subject });
   try {
-    const plain = make(idOf(key));
+    const plain = made(reading);
     const plainBytes = encodeResource(plain);
     const cells = notes?.() ?? [];
     const all = cells.filter(({ isObsolete }) => !isObsolete);
-    const { unread = [], comments = [] } = Object.groupBy(all, ({ isUnread }) =>
-      isUnread ? 'unread' : 'comments',
-    );
+    const unread = all.flatMap(({ isUnread, text }) => (isUnread ? printable(text) : []));
+    const comments = all.filter(({ isUnread }) => !isUnread);
     const resource = withNotes(plain, comments);
     // The vital signs profile has no notes, so they are added after validation.
     const bytes = resource === plain ? plainBytes : utf8(JSON.stringify(resource));
-    const forms = [plainBytes, ...earlier.map((one) => encodeResource(one.make(idOf(one.key))))];
+    const forms = [plainBytes, ...earlier.map((one) => encodeResource(made(one)))];
     // Release 0.4.0 stored the unread cells as notes too.
     for (const stored of [all, cells].filter(({ length }) => length > 0))
-      for (const one of [
-        plain,
-        ...earlier.flatMap((form) => (form.hadNotes ? form.make(idOf(form.key)) : [])),
-      ])
+      for (const one of [plain, ...earlier.filter(({ hadNotes }) => hadNotes).map(made)])
         forms.push(utf8(JSON.stringify(withNotes(one, stored))));
-    const earlierForms = forms.filter(
-      (form, i) => !equalBytes(form, bytes) && forms.findIndex((one) => equalBytes(one, form)) === i,
-    );
-    return {
-      kind: 'record',
-      line,
-      bytes,
-      resource,
-      key,
-      ...(earlierForms.length > 0 && { earlierForms }),
-      ...(unread.length > 0 && {
-        unread: unreadColumns(
-          plain,
-          unread.map(({ text }) => printable(text)),
-        ),
-      }),
-    };
+    const item: ParsedItem = { kind: 'record', line, bytes, resource, key: reading.key };
+    return withForms(unread.length > 0 ? { ...item, unread: unreadColumns(plain, unread) } : item, forms);
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
     const isTold = error.code === 'unit-unknown' || error.code === 'implausible';

@@ -1,18 +1,11 @@
 import { measureBloodPressure } from '../../fhir/measure.ts';
 import { observationItem } from '../observation-item.ts';
-import type { ParsedItem } from '../import-item.ts';
+import { rejection, type ParsedItem } from '../import-item.ts';
 import { digest64, DigestSet } from '../../identity/digest-set.ts';
+import type { HealthRecord } from './step-deduplication.ts';
 
 /** One component of a blood pressure, from a Record element of the export. */
-export interface PressureComponent {
-  readonly isUpper: boolean;
-  readonly source: string;
-  readonly unit: string;
-  readonly start: string;
-  readonly end: string;
-  readonly value: number;
-  readonly line: number;
-}
+export type PressureComponent = HealthRecord & { readonly isUpper: boolean };
 
 /** Maximum number of values waiting for their Correlation. Correlations come at the end of an export. */
 const WAITING_MAX = 500_000;
@@ -41,9 +34,7 @@ export class BloodPressurePairer {
   }
 
   *closeCorrelation(): Generator<ParsedItem> {
-    const [upper, lower] = [true, false].map((isUpper) =>
-      this.#open?.find((half) => half.isUpper === isUpper),
-    );
+    const [upper, lower] = halvesIn(this.#open ?? []);
     this.#open = undefined;
     if (!upper || !lower) return;
     for (const half of [upper, lower]) {
@@ -67,50 +58,31 @@ export class BloodPressurePairer {
     left.sort(
       (a, b) => compare(a.half.source, b.half.source) || a.timeMs - b.timeMs || a.half.line - b.half.line,
     );
-    const isNear = (i: number, j: number): boolean => {
-      const [a, b] = [left[i], left[j]];
-      return (
-        a !== undefined &&
-        b !== undefined &&
-        a.half.source === b.half.source &&
-        b.timeMs - a.timeMs <= APART_MS_MAX
-      );
-    };
-    for (let i = 0; i < left.length;) {
-      let end = i + 1;
-      while (isNear(end - 1, end)) end += 1;
-      const halves = left.slice(i, end).map(({ half }) => half);
-      const [upper, lower] = [true, false].map((isUpper) => halves.find((half) => half.isUpper === isUpper));
+    let halves: PressureComponent[] = [];
+    for (const [i, { half, timeMs }] of left.entries()) {
+      halves.push(half);
+      const next = left[i + 1];
+      if (next?.half.source === half.source && next.timeMs - timeMs <= APART_MS_MAX) continue;
+      const [upper, lower] = halvesIn(halves);
+      const code = upper && lower ? 'ambiguous' : 'half-pressure';
       if (halves.length === 2 && upper && lower) yield this.#pressure(upper, lower);
-      else
-        for (const { line } of halves)
-          yield {
-            kind: 'reject',
-            line,
-            code: upper && lower ? 'ambiguous' : 'half-pressure',
-            about: { column: 'BloodPressure' },
-          };
-      i = end;
+      else for (const { line } of halves) yield rejection(line, code, { column: 'BloodPressure' });
+      halves = [];
     }
   }
 
   #pressure(upper: PressureComponent, lower: PressureComponent): ParsedItem {
     const { source, start, end } = upper;
     const key = `pressure|${source}|${start}|${end}|${upper.value}|${lower.value}`;
-    const line = Math.max(upper.line, lower.line);
     return observationItem(
-      line,
-      key,
-      (id) =>
-        measureBloodPressure(upper, lower, {
-          id,
-          subject: this.#subject,
-          effective: start,
-          performer: this.#subject,
-        }),
+      { line: Math.max(upper.line, lower.line), subject: this.#subject, effective: start },
+      { key, make: (context) => measureBloodPressure(upper, lower, context) },
       { column: 'BloodPressure', unit: upper.unit },
     );
   }
 }
+
+const halvesIn = (halves: readonly PressureComponent[]): (PressureComponent | undefined)[] =>
+  [true, false].map((isUpper) => halves.find((half) => half.isUpper === isUpper));
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

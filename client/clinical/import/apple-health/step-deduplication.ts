@@ -1,5 +1,5 @@
-/** The steps that one source counted in one interval. */
-export interface StepRecord {
+/** A value that one source measured in one interval. */
+export interface HealthRecord {
   readonly source: string;
   readonly unit: string;
   readonly start: string;
@@ -29,41 +29,25 @@ export class StepRecords {
   readonly #labels: (readonly string[])[] = [];
   readonly #labelIndexes = new Map<string, number>();
 
-  add({ source, unit, start, end, value, line }: StepRecord): void {
+  add({ source, unit, start, end, value, line }: HealthRecord): void {
     const key = JSON.stringify([source, unit, start.slice(LOCAL_LENGTH), end.slice(LOCAL_LENGTH)]);
     const label = this.#labelIndexes.get(key) ?? this.#labels.push(JSON.parse(key) as string[]) - 1;
     this.#labelIndexes.set(key, label);
     const [from, to] = [Date.parse(start), Date.parse(end)];
     const edge = Math.min(EDGE_MS_MAX, (to - from) * EDGE_SHARE);
-    const local = (time: string): number => Date.parse(`${time.slice(0, LOCAL_LENGTH)}Z`);
-    this.#numbers.push(
-      from + edge,
-      Math.max(to - edge, from + edge + 1),
-      value,
-      line,
-      local(start),
-      local(end),
-      label,
-    );
+    const locals = [start, end].map((time) => Date.parse(`${time.slice(0, LOCAL_LENGTH)}Z`));
+    this.#numbers.push(from + edge, Math.max(to - edge, from + edge + 1), value, line, ...locals, label);
   }
 
   /** Yields every record in export order, and whether its steps are counted. */
-  *take(): Generator<StepRecord & { readonly isCounted: boolean }> {
-    const counted = this.#choose();
-    for (const [i, isCounted] of counted.entries()) {
+  *take(): Generator<readonly [HealthRecord, boolean]> {
+    for (const [i, mark] of this.#choose().entries()) {
       const [source = '', unit = '', startZone, endZone] = this.#labels[this.#get(i, LABEL)] ?? [];
       const local = (field: number): string =>
         new Date(this.#get(i, field)).toISOString().slice(0, LOCAL_LENGTH);
       const [start, end] = [`${local(START)}${startZone}`, `${local(END)}${endZone}`];
-      yield {
-        source,
-        unit,
-        start,
-        end,
-        value: this.#get(i, VALUE),
-        line: this.#get(i, LINE),
-        isCounted: isCounted === 1,
-      };
+      const record = { source, unit, start, end, value: this.#get(i, VALUE), line: this.#get(i, LINE) };
+      yield [record, mark === 1];
     }
   }
 
@@ -79,11 +63,10 @@ export class StepRecords {
     );
     /** The highest step total among the first n records. */
     const best = new Float64Array(count + 1);
-    for (const [n, record] of byEnd.entries())
-      best[n + 1] = Math.max(
-        best[n] ?? 0,
-        this.#get(record, VALUE) + (best[this.#endedBefore(byEnd, record)] ?? 0),
-      );
+    for (const [n, record] of byEnd.entries()) {
+      const withRecord = this.#get(record, VALUE) + (best[this.#endedBefore(byEnd, record)] ?? 0);
+      best[n + 1] = Math.max(best[n] ?? 0, withRecord);
+    }
     const chosen: number[] = [];
     for (let n = count; n > 0;) {
       const record = byEnd[n - 1] ?? 0;
@@ -95,11 +78,8 @@ export class StepRecords {
     const sourceOf = (record = -1): string | undefined => this.#labels[this.#get(record, LABEL)]?.[0];
     // Overlapping records from the same source are all kept.
     return Uint8Array.from({ length: count }, (_, record) => {
-      for (
-        let n = this.#endedBefore(chosen, record);
-        this.#get(chosen[n], FROM) < this.#get(record, TO);
-        n += 1
-      )
+      const first = this.#endedBefore(chosen, record);
+      for (let n = first; this.#get(chosen[n], FROM) < this.#get(record, TO); n += 1)
         if (sourceOf(chosen[n]) !== sourceOf(record)) return 0;
       return 1;
     });

@@ -7,7 +7,7 @@ import { measure, measureBloodPressure } from '../../fhir/measure.ts';
 import { vitalSignOf } from '../../codes/vital-sign-codes.ts';
 import { withForm } from '../earlier-conversions/earlier-forms.ts';
 import { WarningCounter, type ParsedItem, type RejectCode } from '../import-item.ts';
-import { observationItem } from '../observation-item.ts';
+import { observationItem, type ReadingForm } from '../observation-item.ts';
 import { isAveragedPressure } from './health-auto-export.ts';
 import { askFirst } from '../table/first-pass.ts';
 import { isInFuture } from '../table/parse-time.ts';
@@ -77,11 +77,10 @@ export async function* importAppUpload(
             (read[0]?.comparator === undefined || at(resource, 'valueQuantity', 'comparator') !== undefined),
         );
         // Of an interval with two extremes, the table reader takes only the average.
-        yield* same.length >= read.length
-          ? same
-          : read.map((reading) =>
-              same.reduce<ParsedItem>(withForm, readingItem(reading, line, subject, about)),
-            );
+        if (same.length >= read.length) yield* same;
+        else
+          for (const one of read)
+            yield same.reduce(withForm, observationItem({ ...one, line, subject }, formOf(one), about));
       } else if (earlier.length > 0 && !NOT_MEASURED.includes(read)) yield* earlier;
       else warnings.add(read, line, about);
     }
@@ -89,23 +88,14 @@ export async function* importAppUpload(
   yield* warnings.take();
 }
 
-function readingItem(
-  reading: AppReading,
-  line: number,
-  subject: string,
-  about: { column?: string },
-): ParsedItem {
-  const { code, effective, values, comparator } = reading;
+function formOf({ code, effective, values, comparator }: AppReading): ReadingForm {
   const [value = 0, diastolic = 0] = values;
   const sign = vitalSignOf(code);
-  const context = { subject, effective, performer: subject };
-  return observationItem(
-    line,
-    `app|${code}|${effective}|${comparator ?? ''}${values.join('|')}`,
-    (id) =>
+  return {
+    key: `app|${code}|${effective}|${comparator ?? ''}${values.join('|')}`,
+    make: (context) =>
       sign === undefined
-        ? measureBloodPressure({ value }, { value: diastolic }, { ...context, id })
-        : measure(sign, { value, ...(comparator && { comparator }) }, { ...context, id }),
-    about,
-  );
+        ? measureBloodPressure({ value }, { value: diastolic }, context)
+        : measure(sign, { value, ...(comparator && { comparator }) }, context),
+  };
 }

@@ -4,11 +4,10 @@
  * first, and could prefer the date of a birth or an order to that of the measurement.
  */
 import { digest64, DigestSet } from '../../identity/digest-set.ts';
-import { WarningCounter, type ParsedItem } from '../import-item.ts';
+import type { ParsedItem } from '../import-item.ts';
 import { namesOtherEvent } from '../table/column-names.ts';
 import type { TableLayout, ValueColumn } from '../table/layout.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
-import type { TimeCell } from '../table/parse-time.ts';
 import { RowTimeReader, type RowTime } from '../table/row-time.ts';
 import type { TableImportOptions } from '../table/table-options.ts';
 import type { TableRow } from '../table/table-row.ts';
@@ -16,6 +15,7 @@ import type { TimeGroup } from '../table/time-columns.ts';
 import { ValueReader } from '../table/value-reader.ts';
 import { withForm } from './earlier-forms.ts';
 import { EARLIER_CONTEXT_RULES } from './misread-context.ts';
+import type { RowPlace } from '../table/value-table.ts';
 
 export class MisdatedRows {
   readonly #reader: RowTimeReader;
@@ -24,21 +24,9 @@ export class MisdatedRows {
   /** A stored reading stands for one row only, so that an equal value on another day is not lost. */
   readonly #claimed = new DigestSet();
 
-  constructor(
-    group: TimeGroup,
-    layout: TableLayout,
-    options: TableImportOptions,
-    nowMs: number,
-    day: TimeCell | undefined,
-  ) {
-    this.#reader = new RowTimeReader({ ...group, fallback: {} }, layout, nowMs, day);
-    this.#values = new ValueReader(
-      layout,
-      { ...options, repeats: 'merge' },
-      new WarningCounter(),
-      0,
-      EARLIER_CONTEXT_RULES,
-    );
+  constructor(group: TimeGroup, layout: TableLayout, options: TableImportOptions) {
+    this.#reader = new RowTimeReader({ ...group, fallback: {} }, layout);
+    this.#values = new ValueReader(layout, { ...options, repeats: 'merge' }, EARLIER_CONTEXT_RULES);
   }
 
   /** Must be called for every row, in order. */
@@ -52,15 +40,12 @@ export class MisdatedRows {
   /** Adds the forms in which a row's readings may be stored. */
   withEarlierForms(
     items: readonly ParsedItem[],
-    row: TableRow,
+    place: RowPlace,
     columns: readonly ValueColumn[],
-    person: string,
   ): ParsedItem[] {
-    const time = this.#times.get(row);
-    const earlier =
-      time && 'iso' in time
-        ? [...this.#values.read(row.copy(), columns, time.iso, person)].flatMap((one) => one.items)
-        : [];
+    const time = this.#times.get(place.row);
+    const misdated = time && 'iso' in time && { ...place, row: place.row.copy(), effective: time.iso };
+    const earlier = misdated ? [...this.#values.read(misdated, columns)].flatMap((one) => one.items) : [];
     return items.map((item, i) => {
       if (item.kind !== 'record') return item;
       this.#claimed.add(...digest64(item.key ?? item.bytes));

@@ -8,13 +8,15 @@
  */
 import { namesBlood } from '../../laboratory/analytes.ts';
 import { OTHER_SPECIMEN } from '../../laboratory/specimen-names.ts';
-import { WarningCounter, type ParsedItem } from '../import-item.ts';
+import type { ParsedItem } from '../import-item.ts';
 import type { TableLayout, ValueColumn } from '../table/layout.ts';
 import { CONTEXT_RULES, RANGE_ROLES, type ContextRules } from '../table/row-context.ts';
 import type { TableImportOptions } from '../table/table-options.ts';
-import { LIST_CELL, type TableRow } from '../table/table-row.ts';
+import { LIST_CELL } from '../table/table-row.ts';
 import { ValueReader, type ReadValue } from '../table/value-reader.ts';
 import { withForm } from './earlier-forms.ts';
+import type { RowPlace } from '../table/value-table.ts';
+import { hasRole } from '../table/column-names.ts';
 
 const MENTION =
   /\b(urin\w*|csf|cerebrospinal|liquor|pleura\w*|ascit\w*|peritone\w*|synovial|dialysate|drain|fluid|stool|sweat|saliva|arterial|cord)\b/i;
@@ -48,25 +50,25 @@ export class MisreadContext {
 
   /** @param current today's layout. It differs if `layout` names each test after its panel, as those releases did. */
   constructor(layout: TableLayout, options: TableImportOptions, current: TableLayout) {
-    this.#values = new ValueReader(layout, options, new WarningCounter(), 0, EARLIER_CONTEXT_RULES);
+    this.#values = new ValueReader(layout, options, EARLIER_CONTEXT_RULES);
     this.#meterValues = [...new Set([current, layout])]
       .filter(({ at }) => at.name !== undefined)
-      .map((one) => new ValueReader(one, options, new WarningCounter(), 0, METER_RULES));
+      .map((one) => new ValueReader(one, options, METER_RULES));
     const others = layout.columns.filter(({ index }) => !layout.values.some((one) => one.index === index));
     const repeated = [
       ...Map.groupBy(others, ({ text }) => text).values(),
       ...Map.groupBy(others, ({ role, index }) => role ?? index).values(),
     ];
-    const has = (wanted: string): boolean => layout.columns.some(({ role }) => role === wanted);
+
     this.#affectsEveryRow =
       layout !== current ||
-      (RANGE_ROLES.some(has) &&
+      (hasRole(layout.columns, ...RANGE_ROLES) &&
         (layout.at.name?.role === 'kind' ||
           !layout.isLaboratory ||
           layout.values.some(({ unit }) => unit))) ||
-      (has('status') && layout.values.some(({ date }) => date)) ||
+      (hasRole(layout.columns, 'status') && layout.values.some(({ date }) => date)) ||
       layout.values.some(({ isIrregular }) => isIrregular) ||
-      (has('unit') && has('laboratory')) ||
+      (hasRole(layout.columns, 'unit') && hasRole(layout.columns, 'laboratory')) ||
       mayNameSpecimen(options.part ?? '') ||
       repeated.some((same) => CONTEXT_RULES.precede(same, layout));
   }
@@ -74,9 +76,10 @@ export class MisreadContext {
   /** Returns the items of a row's values, with the forms in which they may be stored. */
   withEarlierForms(
     values: readonly ReadValue[],
-    row: TableRow,
-    { columns, effective, person }: { columns: readonly ValueColumn[]; effective: string; person: string },
+    place: RowPlace,
+    columns: readonly ValueColumn[],
   ): ParsedItem[] {
+    const { row } = place;
     if (!this.#affectsEveryRow && !mayNameSpecimen(row.caption) && !row.cells.some(mayBeMisread))
       return values.flatMap(({ items }) => items);
     const apart = columns.map((column) => {
@@ -84,8 +87,8 @@ export class MisreadContext {
       return column.isIrregular ? whole : column;
     });
     const earlier = [
-      ...this.#values.read(row.copy(), apart, effective, person),
-      ...this.#meterValues.flatMap((reader) => [...reader.read(row.copy(), columns, effective, person)]),
+      ...this.#values.read({ ...place, row: row.copy() }, apart),
+      ...this.#meterValues.flatMap((reader) => [...reader.read({ ...place, row: row.copy() }, columns)]),
     ];
     return values.flatMap((value) => {
       const stored = earlier

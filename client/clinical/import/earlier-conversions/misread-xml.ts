@@ -1,9 +1,9 @@
-import { equalBytes } from '#crypto';
 import { BUNDLE_BYTES_MAX } from '../../parse-bundle.ts';
 import { readAllBytes, type ByteSource } from '../../streams/byte-reader.ts';
 import { parseFhirJson } from '../fhir/json-parser.ts';
 import { xmlToJson } from '../fhir/xml-parser.ts';
 import type { ParsedItem } from '../import-item.ts';
+import { withForm } from './earlier-forms.ts';
 
 /** Parses FHIR XML. A file that releases up to 0.6.0 misread is converted twice, to recognise what they stored. */
 export async function* parseXmlWithEarlierForms(
@@ -24,8 +24,6 @@ export async function* parseXmlWithEarlierForms(
   const earlier = await parse(false);
   for await (const item of items) {
     const { done, value: old } = await earlier.next();
-    yield !done && item.kind === 'record' && old.kind === 'record' && !equalBytes(item.bytes, old.bytes)
-      ? { ...item, earlierForms: [old.bytes] }
-      : item;
+    yield done ? item : withForm(item, old);
   }
 }

@@ -5,8 +5,8 @@
 import { namesBlood } from '../../laboratory/analytes.ts';
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { namesOtherTest } from '../../laboratory/specimen-names.ts';
-import { knownUnit } from '../../codes/units.ts';
-import { DIASTOLIC, SYSTOLIC } from '../../codes/vital-sign-codes.ts';
+import { convertUnit, knownUnit } from '../../codes/units.ts';
+import { DIASTOLIC, SYSTOLIC, type VitalSign } from '../../codes/vital-sign-codes.ts';
 import {
   columnRoleFor,
   isAggregateHeading,
@@ -74,10 +74,7 @@ export const normalizeHeading = (text: string): string =>
 export const parseHeading = (heading: string): ColumnHeading => parseHeadingWith(heading, {});
 
 /** @param hasEarlierSpecimens whether to read remarks as earlier releases did; see `hasMisreadRemark` */
-export function parseHeadingWith(
-  heading: string,
-  { hasEarlierSpecimens = false }: { readonly hasEarlierSpecimens?: boolean },
-): ColumnHeading {
+export function parseHeadingWith(heading: string, { hasEarlierSpecimens = false }): ColumnHeading {
   const text = heading.trim();
   // Samsung prefixes each column name with the table name.
   const written = text
@@ -129,6 +126,9 @@ export function parseHeadingWith(
   const isValue = plain === 'value' && !normalizeHeading(name).split(' ').some(isPlannedWord);
   return isValue ? { ...parsed, role: 'value' } : parsed;
 }
+
+export const fitsSign = (unit: string, sign: VitalSign): boolean =>
+  convertUnit(1, knownUnit(unit) ?? unit, sign.ucum) !== undefined;
 
 const isKnownUnit = (text: string): boolean =>
   knownUnit(text) !== undefined || (!/^(?:inr|1|)$/i.test(text) && parseLabUnit(text) !== undefined);

@@ -19,7 +19,17 @@ import {
 export type VitalRole = VitalSign | 'pressure';
 
 /** Columns with details of a laboratory result in the same row. */
-export type LaboratoryRole = 'range' | 'low' | 'high' | 'flag' | 'status' | 'specimen' | 'loinc' | 'note';
+export const LABORATORY_ROLES = [
+  'range',
+  'low',
+  'high',
+  'flag',
+  'status',
+  'specimen',
+  'loinc',
+  'note',
+] as const;
+export type LaboratoryRole = (typeof LABORATORY_ROLES)[number];
 
 /**
  * The meaning of a column. A `laboratory` column holds the test that its heading names. A `value` column
@@ -42,6 +52,12 @@ export type ColumnRole =
 
 export const isVitalRole = (role: ColumnRole | undefined): role is VitalRole =>
   typeof role === 'object' || role === 'pressure';
+
+type HasRole = { readonly role?: ColumnRole | undefined };
+export const withRole = <C extends HasRole>(columns: readonly C[], ...roles: HasRole['role'][]): C[] =>
+  columns.filter(({ role }) => roles.includes(role));
+export const hasRole = (columns: readonly HasRole[], ...roles: HasRole['role'][]): boolean =>
+  columns.some(({ role }) => roles.includes(role));
 
 /**
  * Known headings from devices, apps and people, normalised: lower case, single spaces, and no accents,

@@ -1,3 +1,5 @@
+import { TableRow } from './table-row.ts';
+
 /**
  * Tells apart the equal readings of one day in a file without times. Two rows that agree in every cell are a repeat. If
  * they differ elsewhere, only the user knows whether the value was measured twice or merely written twice.
@@ -7,7 +9,8 @@ export class EqualReadings {
   readonly #places = new Map<string, string | Map<string, number>>();
 
   /** @returns 0 for a reading's first place, 1 for its second, and so on */
-  numberOf(reading: string, place: string): number {
+  numberOf(reading: string, { occasion, cells }: TableRow, column: number): number {
+    const place = `${column} ${occasion} ${cells.join('\0').replace(/\0+$/, '')}`;
     const known = this.#places.get(reading) ?? place;
     if (known === place) {
       this.#places.set(reading, place);

@@ -17,6 +17,16 @@ import { TableSurvey } from './table-survey.ts';
 const TRIAL_ROWS_MAX = 500;
 const TRIALS_MAX = 6;
 
+/** Adds what the tables of one file share. */
+export function forNewFile(
+  options: TableImportOptions,
+): TableImportOptions & { readonly tablePeople: TablePeople } {
+  return { ...options, tablePeople: new TablePeople(), equalReadings: new EqualReadings() };
+}
+
+export const isUnreadable = (error: unknown): error is RecordsError =>
+  error instanceof RecordsError && error.code.startsWith('no-');
+
 export async function surveyTable(
   rowsOf: TablePart['rows'],
   options: TableImportOptions,
@@ -32,13 +42,7 @@ export async function surveyTable(
     for (const question of open.flatMap((item) => questionIn(item) ?? []))
       answers = withAnswer(answers, question, trialReply(question));
     // Whether a row is in the future depends on answers that are only assumed here.
-    const trial = {
-      ...options,
-      ...answers,
-      tablePeople: new TablePeople(),
-      equalReadings: new EqualReadings(),
-    };
-    open = (await readOnce(() => [first], { ...trial, future: 'skip' })).questions;
+    open = (await readOnce(() => [first], forNewFile({ ...options, ...answers, future: 'skip' }))).questions;
     survey.followUps.push(...open.filter((item) => questionIn(item)?.code !== 'column-unknown'));
   }
   return survey;
@@ -122,7 +126,8 @@ async function readOnce(
     take(table.end());
   } catch (error) {
     // The import itself reports that there is no table.
-    if (!(error instanceof RecordsError) || !error.code.startsWith('no-')) throw error;
+    if (!isUnreadable(error)) throw error;
+    survey.isRefused = true;
   }
   if (survey.unnamed.length >= survey.tables.length && survey.unnamed[0]) {
     survey.questions.push(...survey.unnamed);

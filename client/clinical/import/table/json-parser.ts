@@ -12,7 +12,8 @@ import { normalizeHeading, parseHeading } from './column-heading.ts';
 import { isVitalRole, namesOtherEvent } from './column-names.ts';
 import { ownerIn, saysNothing } from './json-owner.ts';
 import { isPlannedWord } from './qualifiers.ts';
-import { isUnreadable, readParts } from './table-parts.ts';
+import { isUnreadable } from './first-pass.ts';
+import { readParts } from './table-parts.ts';
 import { COLUMNS_MAX, LIST_CELL, type SourceRow, type TablePart } from './table-row.ts';
 import type { TableImportOptions } from './table-options.ts';
 

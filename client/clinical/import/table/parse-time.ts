@@ -182,7 +182,7 @@ const yearOf = (figures: number): number =>
 /** Parses a cell into date, time of day and zone, or a Unix timestamp. Undefined if it holds no time. */
 export function parseTimeCell(cell: string): TimeCell | undefined {
   if (cell.length > TIME_LENGTH_MAX) return undefined;
-  const text = inUsualOrder(cell.trim().replaceAll(/[\s\u202F\u00A0]+/g, ' '));
+  const text = inUsualOrder(cell.trim().replaceAll(/\s+/g, ' '));
   if (UNIX_MILLISECONDS.test(text)) return { epochMs: Number(text) };
   if (UNIX_SECONDS.test(text)) return { epochMs: Math.round(Number(text) * 1000) };
   // Times written without a separator, such as `930` and `1905`.
@@ -194,8 +194,7 @@ export function parseTimeCell(cell: string): TimeCell | undefined {
   const match = found && (found.index > 0 || found[0].includes(':') || found[3] === undefined) ? found : null;
   const before = (match ? text.slice(0, match.index) : text).replace(/,$|,? (?:at|um|à|[-–@])$/, '').trim();
   const date = before === '' ? undefined : dateOf(before);
-  if ((before !== '' && date === undefined) || (!match && date === undefined)) return undefined;
-  if (!match) return date;
+  if (!match || (before !== '' && date === undefined)) return date;
   const half = match[5]?.toLowerCase();
   const said = Number(match[1]);
   if (half !== undefined && (said < 1 || said > 12)) return undefined;
@@ -228,11 +227,8 @@ function calendarOf({ date, isOpen }: TimeCell, order: DateOrder | undefined, no
   if (order === undefined && c < 32 && isRecent(2000 + a) && !isRecent(yearOf(c))) return null;
   const sure = inferDateOrder({ date: [a, b, c], isOpen }) ?? order ?? (a === b ? 'dmy' : undefined);
   if (sure === undefined) return null;
-  return order !== undefined && sure !== order
-    ? ([0, 0, 0] as const)
-    : sure === 'dmy'
-      ? ([yearOf(c), b, a] as const)
-      : ([yearOf(c), a, b] as const);
+  if (order !== undefined && sure !== order) return [0, 0, 0] as const;
+  return sure === 'dmy' ? ([yearOf(c), b, a] as const) : ([yearOf(c), a, b] as const);
 }
 
 /** How far a device's clock may be ahead, as after a missed change from summer time. */
@@ -248,6 +244,23 @@ export function isInFuture(iso: string, zone: ImportTimeZone | undefined, nowMs:
 }
 
 const two = (value: number): string => String(value).padStart(2, '0');
+
+/** The FHIR time in a text that states its zone. */
+export function zonedTimeIn(text: string): string | undefined {
+  const written = parseTimeCell(text);
+  const time = written && toFhirDateTime(written, {}, Date.now());
+  return time && 'iso' in time && time.iso.includes('T') ? time.iso : undefined;
+}
+
+/** The wall-clock time of a cell, by which it can be sorted. NaN if it is invalid. */
+export function localMsIn(
+  written: TimeCell | undefined,
+  order: DateOrder | undefined,
+  nowMs: number,
+): number {
+  const time = written && toFhirDateTime(written, { zone: 0, order }, nowMs);
+  return time && 'iso' in time ? time.localMs : Number.NaN;
+}
 
 export interface FhirTime {
   readonly iso: string;

@@ -1,16 +1,24 @@
 /** Describes a table's columns, and proposes what the unknown ones hold. Nothing is read by these guesses. */
-import { convertUnit, knownUnit } from '../../codes/units.ts';
+import { knownUnit } from '../../codes/units.ts';
 import { WEIGHT } from '../../codes/vital-sign-codes.ts';
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { analyteByPrintedName } from '../../laboratory/analytes.ts';
 import { titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import type { ImportTable } from '../questions.ts';
-import { parseHeading } from './column-heading.ts';
+import { fitsSign, parseHeading } from './column-heading.ts';
 import { columnRoleFor, isEntryTime, isVitalRole, meaningOf, namesOtherEvent } from './column-names.ts';
 import { lacksYear } from './date-parts.ts';
-import { columnKeys, hasMeasure, hasTime, type ImportColumn } from './header-row.ts';
+import {
+  columnKeys,
+  hasMeasure,
+  hasTime,
+  tableContext,
+  type ImportColumn,
+  type TableHints,
+} from './header-row.ts';
 import { parseTimeCell } from './parse-time.ts';
 import { sampleCells, type SampleRows } from './time-columns.ts';
+import type { TableHeader } from './table-header.ts';
 
 const SAMPLES_MAX = 4;
 const SAMPLE_LENGTH_MAX = 80;
@@ -79,7 +87,7 @@ function evidentMeaning(
     return 'unit';
   if (lacks('range') && areMost(cells, (cell) => /^[\d.]+ ?[-–] ?[\d.]+$/.test(cell)) && !lacks('test'))
     return 'reference range';
-  const isMass = convertUnit(1, knownUnit(column.text) ?? '', WEIGHT.ucum) !== undefined;
+  const isMass = fitsSign(knownUnit(column.text) ?? '', WEIGHT);
   return isMass && !hasMeasure(columns) ? 'weight' : undefined;
 }
 
@@ -106,19 +114,18 @@ function proposalsFor(
       ({ text, words }) =>
         !namesOtherEvent(text) && !(hasTime(columns) && isEntryTime(words)) && !/\bid$/.test(words),
     );
-    for (const test of hasTime(columns) ? [isDateCell] : [isDateCell, isClock])
-      propose(
-        times.find((one) => holds(one, rows, test)),
-        'time',
-      );
+    for (const test of hasTime(columns) ? [isDateCell] : [isDateCell, isClock]) {
+      const first = times.find((one) => holds(one, rows, test));
+      propose(first, 'time');
+    }
   }
   // A date as a heading dates its values once the rows have names.
   const numbers = free().filter((one) => holds(one, rows, isQuantity) && !parseTimeCell(one.text)?.date);
   const values = numbers.filter(({ words, isSummary }) => !isSummary && !/\bid$/.test(words));
-  const upper = systolicAmong(
-    values.filter(({ words }) => !hasMeasure(columns) || /bp|press|druck|sys|dia/.test(words)),
-    rows,
+  const pressures = values.filter(
+    ({ words }) => !hasMeasure(columns) || /bp|press|druck|sys|dia/.test(words),
   );
+  const upper = systolicAmong(pressures, rows);
   for (const [i, meaning] of upper ? ['systolic', 'diastolic'].entries() : [])
     propose(columns[(upper?.index ?? 0) + i], meaning);
   const meanings = [...proposals.values(), ...columns.map(({ role }) => role && meaningOf(role))];
@@ -140,13 +147,12 @@ function proposalsFor(
   return proposals;
 }
 
-/** @param headings as the file has them */
 export function describeColumns(
-  headings: readonly string[],
-  read: readonly ImportColumn[],
+  header: TableHeader,
   rows: SampleRows,
-  title: string,
+  hints: TableHints,
 ): ImportTable['columns'] {
+  const { headings, columns: read } = header;
   // A first column without a heading passes for the date, but R and pandas put row numbers there.
   const numbersRows = (one: ImportColumn): boolean =>
     one.text === '#1' && one.answer === undefined && holds(one, rows, (cell) => /^\d{1,4}$/.test(cell));
@@ -162,7 +168,7 @@ export function describeColumns(
         !hasMeasure(columns) &&
         holds(one, rows, isQuantity)));
   const keys = columnKeys(headings);
-  const proposals = proposalsFor(columns.filter(isOpen), columns, rows, title);
+  const proposals = proposalsFor(columns.filter(isOpen), columns, rows, tableContext(read, hints).title);
   return columns.flatMap((column) => {
     const { index, role, answer } = column;
     const heading = headings[index]?.trim() ?? '';

@@ -38,18 +38,16 @@ interface CurrentDay {
 export class RowTimeReader {
   readonly group: TimeGroup;
   readonly #layout: TableLayout;
-  readonly #nowMs: number;
+
   #current: CurrentDay | undefined;
   /** The columns that gave the current day. */
   #source: TimeGroup;
 
-  /** @param day the date of the whole table, if it has no date column */
-  constructor(group: TimeGroup, layout: TableLayout, nowMs: number, day: TimeCell | undefined) {
+  constructor(group: TimeGroup, layout: TableLayout) {
     this.group = group;
     this.#source = group;
     this.#layout = layout;
-    this.#nowMs = nowMs;
-    this.setDay(day);
+    this.setDay(layout.day);
   }
 
   /** Sets the date of the following rows, if they have no date column. */
@@ -64,15 +62,15 @@ export class RowTimeReader {
     if (written === undefined) return BAD_TIME;
     if (written.isOpen && this.#layout.needsOrder) return { fault: 'date-order-missing' };
     const time = this.#layout.format?.days ? dayOf(written) : this.#zoned(written, row);
-    const { zone } = this.#layout;
+    const { zone, nowMs } = this.#layout;
     const order = this.#source === this.group ? this.#layout.order : this.#layout.fallbackOrder;
     const rules = { zone: zone ?? EARLIEST_ZONE, order: order ?? this.#source.date?.order };
-    const moment = toFhirDateTime(time, rules, this.#nowMs);
+    const moment = toFhirDateTime(time, rules, nowMs);
     if ('fault' in moment) {
       const isLate = moment.fault === 'bad-time' && 'iso' in toFhirDateTime(time, rules, END_OF_CENTURY_MS);
       return isLate ? { fault: 'future' } : moment;
     }
-    if (isInFuture(moment.iso, zone, this.#nowMs)) return { fault: 'future' };
+    if (isInFuture(moment.iso, zone, nowMs)) return { fault: 'future' };
     return time.clock && (time.zone ?? zone) === undefined ? { fault: 'zone-missing' } : moment;
   }
 
@@ -145,13 +143,13 @@ export class RowTimeReader {
    */
   #zoned(time: TimeCell, row: TableRow): TimeCell {
     if (time.zone !== undefined || time.clock === undefined) return time;
-    const { at, format, order } = this.#layout;
+    const { at, format, order, nowMs } = this.#layout;
     const fixed = this.#source.clock?.zone ?? this.#source.date?.zone ?? parseTimeZone(format?.zone ?? '');
     const place = parseZoneName(row.peek(at.zone));
     const zone = fixed ?? place;
     if (zone === undefined) return time;
     if (fixed === undefined || typeof place !== 'number') return { ...time, zone };
-    const moment = toFhirDateTime(time, { order, zone }, this.#nowMs);
+    const moment = toFhirDateTime(time, { order, zone }, nowMs);
     if (!('iso' in moment)) return time;
     const local = new Date(Date.parse(moment.iso) + place * MINUTE_MS).toISOString().slice(0, -1);
     return { ...parseTimeCell(local), zone: place };

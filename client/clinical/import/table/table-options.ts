@@ -37,7 +37,7 @@ export type TableImportOptions = ImportOptions &
     readonly survey?: TableSurvey | undefined;
     /** The details on the workbook's cover sheet. @internal */
     readonly cover?: StatedPerson | undefined;
-    /** See `TableHints`. @internal */
+    /** Reads names and headings as releases up to 0.7.0 did; see `mayBeMisread`. @internal */
     readonly isEarlierReading?: boolean;
     /** Whether to read the remarks in headings as earlier releases did; see `hasMisreadRemark`. @internal */
     readonly hasEarlierSpecimens?: boolean;

@@ -1,9 +1,15 @@
 /** Finds the cells that describe a value, for the readers of vital signs and of laboratory results alike. */
 import { recordLaboratoryResult, type LaboratoryResult } from '../../fhir/measure.ts';
-import type { ParsedItem, RejectCode, RejectDetails, WarningCounter } from '../import-item.ts';
-import { observationItem, type ReadingForm } from '../observation-item.ts';
+import {
+  rejection,
+  WarningCounter,
+  type ParsedItem,
+  type RejectCode,
+  type RejectDetails,
+} from '../import-item.ts';
+import { observationItem, type ReadingForm, type RowExtras } from '../observation-item.ts';
 import { parseHeadingWith, type ColumnHeading } from './column-heading.ts';
-import type { ColumnRole } from './column-names.ts';
+import { withRole, type ColumnRole } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
 import type { TableLayout, ValueColumn } from './layout.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
@@ -37,16 +43,11 @@ export interface ValueCell {
   readonly person: string;
 }
 
-export const reject = (
-  { row, column }: ValueCell,
-  code: RejectCode,
-  about: RejectDetails = {},
-): ParsedItem => ({
-  kind: 'reject',
-  line: row.line,
-  code,
-  about: { column: column.text, ...about },
-});
+/** The values of one time and person in a row. */
+export type RowPlace = Omit<ValueCell, 'column'>;
+
+export const reject = ({ row, column }: ValueCell, code: RejectCode): ParsedItem =>
+  rejection(row.line, code, { column: column.text });
 
 /**
  * Whether a value cell has content, or is the missing result of a test with a comment such as "haemolysed,
@@ -66,8 +67,8 @@ export function hasValue(row: TableRow, column: ValueColumn, layout: TableLayout
 export class ValueTable {
   readonly layout: TableLayout;
   readonly options: TableImportOptions;
-  readonly warnings: WarningCounter;
-  readonly headerLine: number;
+  /** Problems that affect a whole column, or that one answer would resolve. Each is reported once, at the end. */
+  readonly warnings = new WarningCounter();
   readonly rules: ContextRules;
   /** Whether any row has named a measure that can be imported. */
   hasKnown = false;
@@ -75,18 +76,15 @@ export class ValueTable {
   readonly #companions = new Map<string, ImportColumn | undefined>();
   readonly #contextColumns = new Map<number, readonly ImportColumn[]>();
 
-  constructor(
-    layout: TableLayout,
-    options: TableImportOptions,
-    warnings: WarningCounter,
-    headerLine: number,
-    rules = CONTEXT_RULES,
-  ) {
-    this.rules = rules;
+  constructor(layout: TableLayout, options: TableImportOptions, rules = CONTEXT_RULES) {
     this.layout = layout;
     this.options = options;
-    this.warnings = warnings;
-    this.headerLine = headerLine;
+    this.rules = rules;
+  }
+
+  /** The text of the cell with this role that belongs to a value. */
+  beside({ row, column }: ValueCell, role: ColumnRole): string {
+    return row.peek(this.companion(column, role));
   }
 
   /**
@@ -97,9 +95,9 @@ export class ValueTable {
     const key = `${column.index} ${typeof role === 'object' ? role.code : role}`;
     if (!this.#companions.has(key)) {
       const { columns, values } = this.layout;
-      const isNested = (other: ImportColumn): boolean => role === 'unit' && Boolean(other.parent);
-      const all = columns.filter((other) => other.role === role && !isNested(other));
-      const own = columns.find((other) => other.role === role && isNested(other) && isBeside(other, column));
+      const { nested = [], all = [] } = Object.groupBy(withRole(columns, role), ({ parent }) =>
+        role === 'unit' && parent ? 'nested' : 'all',
+      );
       const next = values.find(({ index }) => index > column.index)?.index ?? Infinity;
       const previous = values.findLast(({ index }) => index < column.index)?.index ?? -1;
       const [from, to] = this.rules.precede(all, this.layout)
@@ -108,10 +106,8 @@ export class ValueTable {
       const isShared =
         all.length === 1 &&
         (values.length === 1 || role === 'unit' || (column.date !== undefined && role !== 'flag'));
-      this.#companions.set(
-        key,
-        own ?? (isShared ? all[0] : all.find(({ index }) => index > from && index < to)),
-      );
+      const placed = isShared ? all[0] : all.find(({ index }) => index > from && index < to);
+      this.#companions.set(key, nested.find((other) => isBeside(other, column)) ?? placed);
     }
     return this.#companions.get(key);
   }
@@ -130,43 +126,42 @@ export class ValueTable {
   }
 
   nameOf(text: string): ColumnHeading {
-    const known = this.#names.get(text);
-    if (known) return known;
-    const heading = parseHeadingWith(
-      text.replace(/^HK(?:Quantity|Category)TypeIdentifier/, ''),
-      this.options,
-    );
+    const name = text.replace(/^HK(?:Quantity|Category)TypeIdentifier/, '');
+    const heading = this.#names.get(text) ?? parseHeadingWith(name, this.options);
     if (this.#names.size < KEPT_MAX) this.#names.set(text, heading);
     return heading;
   }
 
   result(
-    { row, column, effective }: ValueCell,
+    cell: ValueCell,
     result: LaboratoryResult,
     notes: RowContext['notes'],
     earlier: readonly LaboratoryResult[] = [],
-    asText = result,
   ): ParsedItem {
+    // Release 0.4.0 stored the last of the earlier results with the row's notes.
     const formOf = (one: LaboratoryResult): ReadingForm => ({
-      hadNotes: one === asText,
-      key: `laboratory|${effective}|${JSON.stringify(one)}`,
-      make: (id: string) => recordLaboratoryResult(one, this.measureContext(id, effective)),
+      hadNotes: one === earlier.at(-1),
+      key: `laboratory|${cell.effective}|${JSON.stringify(one)}`,
+      make: (context) => recordLaboratoryResult(one, context),
     });
-    const { key, make } = formOf(result);
-    const others = new Map([...earlier, asText].map(formOf).map((form) => [form.key, form]));
-    others.delete(key);
-    return observationItem(
-      row.line,
-      key,
-      make,
-      { column: column.text },
+    const form = formOf(result);
+    const others = new Map(earlier.map(formOf).map((one) => [one.key, one]));
+    others.delete(form.key);
+    return this.item(
+      cell,
+      form,
+      { column: cell.column.text },
       { notes: () => notes, earlier: [...others.values()] },
     );
   }
 
-  measureContext(id: string, effective: string) {
-    const { subject } = this.options;
-    return { id, subject, effective, performer: subject };
+  item(
+    { row, effective }: ValueCell,
+    form: ReadingForm,
+    about: RejectDetails,
+    extras: RowExtras,
+  ): ParsedItem {
+    return observationItem({ line: row.line, subject: this.options.subject, effective }, form, about, extras);
   }
 
   /** Some of the names in the rows, if none of them is a measure that can be imported. */

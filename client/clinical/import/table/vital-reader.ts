@@ -1,6 +1,5 @@
 /** Turns value cells into vital signs, and pairs the halves of blood pressures. */
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
-import { lookupOwn } from '../../resource.ts';
 import { measure, measureBloodPressure, type LaboratoryResult } from '../../fhir/measure.ts';
 import { convertUnit, knownUnit, ucumOf } from '../../codes/units.ts';
 import {
@@ -15,12 +14,12 @@ import {
   type VitalSign,
 } from '../../codes/vital-sign-codes.ts';
 import type { ParsedItem } from '../import-item.ts';
-import { observationItem, type ReadingForm } from '../observation-item.ts';
-import { normalizeHeading } from './column-heading.ts';
+import type { ReadingForm } from '../observation-item.ts';
+import { fitsSign, normalizeHeading } from './column-heading.ts';
 import type { DeviceCode } from './device-formats.ts';
 import type { ImportColumn } from './header-row.ts';
 import { interpretation } from './laboratory-result.ts';
-import { fitsSign, givenUnit, type ValueColumn } from './layout.ts';
+import { givenUnit, type ValueColumn } from './layout.ts';
 import {
   commonUnits,
   isBlankCell,
@@ -30,7 +29,8 @@ import {
 } from '../../datatypes/parse-value.ts';
 import { isPlaceWord } from './qualifiers.ts';
 import type { TableRow } from './table-row.ts';
-import { KEPT_MAX, reject, type ValueTable, type ValueCell } from './value-table.ts';
+import { KEPT_MAX, reject, type RowPlace, type ValueCell, type ValueTable } from './value-table.ts';
+import { lookupOwn } from '../../resource.ts';
 
 const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/;
 const ABOVE_RANGE = /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/;
@@ -39,10 +39,15 @@ const BOTH_PRESSURES = /^(\d{2,3})\s*[/|\\-]\s*(\d{2,3})\s*(.*)$/;
 /** Measures that a day has only once, however often they are written. */
 const DAILY: readonly VitalSign[] = [STEPS, HEIGHT, BODY_MASS_INDEX];
 
+/** Null if the row and the heading disagree. */
+type Unit = string | undefined | null;
+
 interface HalfPressure extends ValueCell {
   /** The parsed value, or undefined if the cell was rejected. */
   readonly quantity: CellQuantity | undefined;
 }
+
+type RepeatedReading = ReadingForm & { readonly column: ValueColumn };
 
 export class VitalReader {
   readonly #table: ValueTable;
@@ -55,63 +60,48 @@ export class VitalReader {
   }
 
   /** The reading in a later column, if it only repeats this cell in another unit. Earlier releases stored either or both. */
-  inOtherUnit(
-    { row, column, effective }: ValueCell,
-    other: ValueColumn,
-  ): (ReadingForm & { column: ValueColumn }) | undefined {
-    const { role: sign } = column;
-    if (
-      typeof sign !== 'object' ||
-      other.role !== sign ||
-      other.index <= column.index ||
-      other.unit === column.unit
-    )
+  inOtherUnit({ row, column, effective }: ValueCell, other: ValueColumn): RepeatedReading | undefined {
+    const { role: sign, index, unit } = column;
+    if (typeof sign !== 'object' || other.role !== sign || other.index <= index || other.unit === unit)
       return undefined;
     const [first, second] = [column, other].map((one) => {
-      const written = withRest(
-        parseQuantityCell(row.peek(one), sign, this.#table.layout.mark),
-        one,
-        row.copy(),
-      );
+      const written = this.#written(row.copy(), one, sign);
       return written && { unit: one.unit ?? '', ...written };
     });
     if (!first || !second || other.rest || !isSameReading(first, second, sign)) return undefined;
-    return { ...this.#reading(other, sign, second, effective), hadNotes: true, column: other };
+    return { ...readingOf(other, sign, second, effective), hadNotes: true, column: other };
   }
 
-  #reading(column: ValueColumn, sign: VitalSign, quantity: CellQuantity, effective: string): ReadingForm {
-    return {
-      key: `${sign.code}|${effective}|${column.unitText ?? ''}|${quantity.comparator ?? ''}${quantity.value}`,
-      make: (id) => measure(sign, quantity, this.#table.measureContext(id, effective)),
-    };
+  /** Parses a cell, and adds the remainder in the smaller unit from the adjacent column. */
+  #written(row: TableRow, column: ValueColumn, sign: VitalSign): CellQuantity | undefined {
+    const quantity = parseQuantityCell(row.peek(column), sign, this.#table.layout.mark);
+    const [part, count = 0] = minorUnit(column.unit ?? column.assumedUnit ?? '') ?? [];
+    if (column.rest === undefined || part === undefined || quantity === undefined) return quantity;
+    if (quantity.unit !== undefined && minorUnit(ucumOf(quantity.unit))?.[0] !== part) return quantity;
+    const text = row.take(column.rest);
+    const rest = isBlankCell(text)
+      ? 0
+      : Number(text.replace(',', '.').replace(/ ?(?:lbs?|oz|in|cm|g|")$/i, ''));
+    const isRest = rest === 0 || (rest > 0 && rest <= count && Number.isInteger(quantity.value));
+    return isRest ? { value: quantity.value * count + rest, unit: part } : undefined;
   }
 
   *vital(cell: ValueCell, earlier: readonly ReadingForm[] = []): Generator<ParsedItem> {
     const { row, column, effective } = cell;
     const { role: sign } = column;
     if (typeof sign !== 'object') return yield* this.#bothPressures(cell);
-    const place = sign === TEMPERATURE && !this.#isConfirmed(column) ? this.#placeIn(row) : undefined;
-    if (place !== undefined) {
+    if (sign === SYSTOLIC || sign === DIASTOLIC) return yield* this.#awaitOtherHalf(yield* this.#half(cell));
+    const { options, warnings } = this.#table;
+    const qualifier = sign === TEMPERATURE && !this.#isConfirmed(column) ? this.#placeIn(row) : undefined;
+    if (qualifier !== undefined) {
       row.take(column);
-      return this.#table.warnings.add('column-qualified', row.line, {
-        column: column.text,
-        qualifier: place,
-      });
+      return warnings.add('column-qualified', row.line, { column: column.text, qualifier });
     }
     const quantity = yield* this.#quantity(cell, sign);
     if (quantity === undefined) return;
-    if (
-      sign === STEPS &&
-      this.#table.options.stepDays?.isCountedBy(this.#table.options.name ?? '', effective) === false
-    )
-      return this.#table.warnings.add('not-a-reading', row.line, { column: column.text });
-    yield this.#vitalItem(
-      cell,
-      this.#reading(column, sign, quantity, effective),
-      column.text,
-      quantity,
-      earlier,
-    );
+    if (sign === STEPS && options.stepDays?.isCountedBy(options.name ?? '', effective) === false)
+      return warnings.add('not-a-reading', row.line, { column: column.text });
+    yield this.#vitalItem(cell, readingOf(column, sign, quantity, effective), column.text, quantity, earlier);
   }
 
   /** Makes the record of a vital sign. An equal one of the same day gets a number in its key, if the user keeps it. */
@@ -126,10 +116,7 @@ export class VitalReader {
     const { repeats, equalReadings, surveying } = this.#table.options;
     const mayRepeat =
       repeats !== 'merge' && !effective.includes('T') && !DAILY.some((one) => one === column.role);
-    const place = mayRepeat
-      ? `${column.index} ${row.occasion} ${row.cells.join('\0').replace(/\0+$/, '')}`
-      : '';
-    const number = (mayRepeat && equalReadings?.numberOf(key, place)) || 0;
+    const number = (mayRepeat && equalReadings?.numberOf(key, row, column.index)) || 0;
     if (number > 0 && repeats === undefined) {
       const samples = [`${effective} ${heading} ${row.peek(column)}`];
       this.#table.warnings.add('repeat-unclear', row.line, { column: heading, samples, proposed: 'keep' });
@@ -138,7 +125,7 @@ export class VitalReader {
     const isNumbered = number > 0 && repeats === 'keep';
     const about = { column: heading, ...(unit === undefined ? {} : { unit }) };
     const extras = { notes: () => this.#table.rowContext(cell).notes, earlier: isNumbered ? [] : earlier };
-    return observationItem(row.line, isNumbered ? `${key}|${number}` : key, make, about, extras);
+    return this.#table.item(cell, { key: isNumbered ? `${key}|${number}` : key, make }, about, extras);
   }
 
   /** Whether the user has named a column whose heading already says the same. */
@@ -166,10 +153,10 @@ export class VitalReader {
    */
   *#quantity(cell: ValueCell, sign: VitalSign): Generator<ParsedItem, CellQuantity | undefined> {
     const { row, column } = cell;
-    const { format, mark } = this.#table.layout;
+    const { format, line } = this.#table.layout;
     this.#table.hasKnown = true;
     const text = row.take(column);
-    const written = withRest(parseQuantityCell(text, sign, mark), column, row);
+    const written = this.#written(row, column, sign);
     const unit = this.#understood(written?.unit ?? this.#unitOf(cell, sign), column, sign);
     const choices = commonUnits(sign);
     const code = written ? format?.codeOf?.(written.value, unit ?? '', column.words) : deviceWord(text);
@@ -181,39 +168,25 @@ export class VitalReader {
         return code === 'below-range'
           ? { value: range[0], unit, comparator: '<' }
           : { value: range[1], unit, comparator: '>' };
-      yield sign === GLUCOSE
-        ? this.#table.result(
-            cell,
-            outOfRange(code, written ? undefined : text),
-            this.#table.rowContext(cell).notes,
-          )
-        : reject(cell, 'not-a-number');
+      const result = outOfRange(code, written ? undefined : text);
+      if (sign === GLUCOSE) yield this.#table.result(cell, result, this.#table.rowContext(cell).notes);
+      else yield reject(cell, 'not-a-number');
     } else if (written === undefined) yield reject(cell, 'bad-value');
     else if (unit !== undefined) return { ...written, unit };
     else if (choices.length === 1) return written;
-    else this.#table.warnings.add('unit-missing', this.#table.headerLine, { column: column.text, choices });
+    else this.#table.warnings.add('unit-missing', line, { column: column.text, choices });
     return undefined;
   }
 
   /** Replaces a word that is no known unit with the unit that the user gave. A known unit is never overruled. */
-  #understood(
-    unit: string | undefined | null,
-    column: ValueColumn,
-    sign: VitalSign,
-  ): string | undefined | null {
+  #understood(unit: Unit, column: ValueColumn, sign: VitalSign): Unit {
     if (!unit || fitsSign(unit, sign) || parseLabUnit(unit) || !/^[\p{L}°][^\s\d]*$/u.test(unit)) return unit;
-    return (
-      knownUnit(unit.replace(/\(s\)$|[?*!]+$/i, '')) ??
-      givenUnit(column, sign, this.#table.options, undefined) ??
-      unit
-    );
+    const plain = knownUnit(unit.replace(/\(s\)$|[?*!]+$/i, ''));
+    return plain ?? givenUnit(column, sign, this.#table.options) ?? unit;
   }
 
-  /**
-   * Returns the unit from the row or the heading, falling back to the assumed unit. Returns null if the row
-   * and the heading disagree.
-   */
-  #unitOf({ row, column }: ValueCell, sign: VitalSign): string | undefined | null {
+  /** Returns the unit from the row or the heading, falling back to the assumed unit. */
+  #unitOf({ row, column }: ValueCell, sign: VitalSign): Unit {
     const unitColumn = this.#table.companion(column, 'unit');
     const written = row.peek(unitColumn);
     // In a row with several measures, the unit cell applies to the measure that it fits. HealthKit uses
@@ -223,49 +196,41 @@ export class VitalReader {
       fitsSign(written, sign) || (isOwn && !isBlankCell(written) && knownUnit(written) !== STEPS.ucum);
     if (!applies) return column.unit ?? column.assumedUnit;
     const unit = ucumOf(written);
-    if (column.unit !== undefined && column.unit !== unit && fitsSign(column.unit, sign)) {
-      if (isOwn || this.#table.layout.values.length === 1) return null;
-      return column.unit;
-    }
+    if (column.unit !== undefined && column.unit !== unit && fitsSign(column.unit, sign))
+      return isOwn || this.#table.layout.values.length === 1 ? null : column.unit;
     row.take(unitColumn);
     return unit;
   }
 
-  *pair(cells: readonly ValueCell[]): Generator<ParsedItem> {
+  *pair(place: RowPlace, columns: readonly ValueColumn[]): Generator<ParsedItem> {
     const halves: HalfPressure[] = [];
-    for (const cell of cells) halves.push(yield* this.half(cell));
-    yield* this.#joined(halves[0], halves[1]);
+    for (const column of columns) halves.push(yield* this.#half({ ...place, column }));
+    yield* this.#joined(...halves);
   }
 
-  *half(cell: ValueCell): Generator<ParsedItem, HalfPressure> {
-    return {
-      ...cell,
-      quantity: yield* this.#quantity(cell, cell.column.role === SYSTOLIC ? SYSTOLIC : DIASTOLIC),
-    };
+  *#half(cell: ValueCell): Generator<ParsedItem, HalfPressure> {
+    const quantity = yield* this.#quantity(cell, cell.column.role === SYSTOLIC ? SYSTOLIC : DIASTOLIC);
+    return { ...cell, quantity };
   }
 
   /** Pairs systolic and diastolic values from separate rows. */
-  *awaitOtherHalf(half: HalfPressure): Generator<ParsedItem> {
+  *#awaitOtherHalf(half: HalfPressure): Generator<ParsedItem> {
     const key = `${half.effective}|${half.person}`;
     const other = this.#halves.get(key);
     this.#halves.delete(key);
     if (other !== undefined && other.column.role !== half.column.role)
       return yield* half.column.role === SYSTOLIC ? this.#joined(half, other) : this.#joined(other, half);
-    yield* this.#joined(other, undefined);
+    yield* this.#joined(other);
     if (other !== undefined && other.quantity?.value !== half.quantity?.value) this.#unpairable.add(key);
-    if (this.#unpairable.has(key)) return yield* this.#joined(half, undefined);
+    if (this.#unpairable.has(key)) return yield* this.#joined(half);
     if (this.#halves.size >= KEPT_MAX) yield* this.end();
     this.#halves.set(key, half);
   }
 
-  *#joined(upper: HalfPressure | undefined, lower: HalfPressure | undefined): Generator<ParsedItem> {
+  *#joined(upper?: HalfPressure, lower?: HalfPressure): Generator<ParsedItem> {
+    const heading = `${upper?.column.text} + ${lower?.column.text}`;
     if (upper?.quantity && lower?.quantity)
-      yield this.#pressure(
-        upper,
-        upper.quantity,
-        lower.quantity,
-        `${upper.column.text} + ${lower.column.text}`,
-      );
+      yield this.#pressure(upper, upper.quantity, lower.quantity, heading);
     else for (const half of [upper, lower]) if (half?.quantity) yield reject(half, 'half-pressure');
   }
 
@@ -277,24 +242,20 @@ export class VitalReader {
     if (unit === null) return yield reject(cell, 'ambiguous');
     if (upper === undefined)
       return yield reject(cell, deviceWord(text) === 'error' ? 'device-error' : 'bad-value');
-    const inUnit = (digits = ''): CellQuantity => ({
-      value: Number(digits),
-      ...(unit === undefined ? {} : { unit }),
-    });
+    const inUnit = (digits = ''): CellQuantity => ({ value: Number(digits), ...(unit && { unit }) });
     yield this.#pressure(cell, inUnit(upper), inUnit(lower), cell.column.text);
   }
 
   #pressure(cell: ValueCell, upper: CellQuantity, lower: CellQuantity, column: string): ParsedItem {
     const { effective } = cell;
     const key = `pressure|${effective}|${upper.comparator ?? ''}${upper.value}|${lower.comparator ?? ''}${lower.value}`;
-    const make = (id: string) =>
-      measureBloodPressure(upper, lower, this.#table.measureContext(id, effective));
+    const make: ReadingForm['make'] = (context) => measureBloodPressure(upper, lower, context);
     return this.#vitalItem(cell, { key, make }, column, upper);
   }
 
   /** Reports blood pressures that have only a systolic or a diastolic value. */
   *end(): Generator<ParsedItem> {
-    for (const half of this.#halves.values()) yield* this.#joined(half, undefined);
+    for (const half of this.#halves.values()) yield* this.#joined(half);
     this.#halves.clear();
   }
 }
@@ -331,20 +292,12 @@ function outOfRange(code: DeviceCode, word: string | undefined): LaboratoryResul
   };
 }
 
-/** Adds the remainder in the smaller unit from the adjacent column. */
-function withRest(
-  quantity: CellQuantity | undefined,
+function readingOf(
   column: ValueColumn,
-  row: TableRow,
-): CellQuantity | undefined {
-  const [part, count] = minorUnit(column.unit ?? column.assumedUnit ?? '') ?? [];
-  if (column.rest === undefined || part === undefined || count === undefined || quantity === undefined)
-    return quantity;
-  if (quantity.unit !== undefined && minorUnit(ucumOf(quantity.unit))?.[0] !== part) return quantity;
-  const text = row.take(column.rest);
-  const rest = isBlankCell(text)
-    ? 0
-    : Number(text.replace(',', '.').replace(/ ?(?:lbs?|oz|in|cm|g|")$/i, ''));
-  const isRest = rest === 0 || (rest > 0 && rest <= count && Number.isInteger(quantity.value));
-  return isRest ? { value: quantity.value * count + rest, unit: part } : undefined;
+  sign: VitalSign,
+  quantity: CellQuantity,
+  effective: string,
+): ReadingForm {
+  const key = `${sign.code}|${effective}|${column.unitText ?? ''}|${quantity.comparator ?? ''}${quantity.value}`;
+  return { key, make: (context) => measure(sign, quantity, context) };
 }
