@@ -2,7 +2,7 @@
 import { utf8 } from '#crypto';
 import type { Origin, StoredForm } from '../identity/origin.ts';
 import { fileDetailsAgree } from '../identity/details.ts';
-import type { ParsedItem } from './import-item.ts';
+import { rejection, type ParsedItem, type RejectItem } from './import-item.ts';
 import type { OpenRecordsOptions } from './parse-file.ts';
 import { readAllBytes, type ByteSource } from '../streams/byte-reader.ts';
 import { detectUtf16 } from '../streams/text-decoding.ts';
@@ -30,8 +30,6 @@ const FILE_BYTES_MAX = 32 * 1024 * 1024;
  */
 const PATIENT_RESOURCES_MAX = 20_000;
 
-type Rejection = Extract<ParsedItem, { kind: 'reject' }>;
-
 export async function* parseHl7File(
   source: ByteSource,
   answers: OpenRecordsOptions,
@@ -53,34 +51,27 @@ export async function* parseHl7File(
   yield* charts.items();
 }
 
-function* addMessages(file: Uint8Array, charts: FileCharts, settings: Hl7Settings): Generator<Rejection> {
+function* addMessages(file: Uint8Array, charts: FileCharts, settings: Hl7Settings): Generator<RejectItem> {
   for (const item of splitMessages(file)) {
-    if ('kind' in item) {
-      yield item;
-      continue;
-    }
-    const { line, bytes } = item;
     try {
+      if ('kind' in item) yield item;
       // An import has no queue in which a message could wait for staff.
-      for (const message of parseMessage(bytes, settings))
-        yield* charts.add(withoutBlocked(message, ['not-from-patient', 'specimen-rejected']), line);
+      else
+        for (const message of parseMessage(item.bytes, settings))
+          yield* charts.add(withoutBlocked(message, ['not-from-patient', 'specimen-rejected']), item.line);
     } catch (error) {
       if (!(error instanceof Hl7Error)) throw error;
       yield error.code === 'zone-missing'
-        ? { kind: 'reject', line, code: error.code }
-        : refusal(line, error.message);
+        ? rejection(item.line, error.code)
+        : refusal(item.line, error.message);
     }
   }
 }
 
-const refusal = (line: number, qualifier: string): Rejection => ({
-  kind: 'reject',
-  line,
-  code: 'hl7-refused',
-  about: { qualifier },
-});
+const refusal = (line: number, qualifier: string): RejectItem =>
+  rejection(line, 'hl7-refused', { qualifier });
 
-function* splitMessages(file: Uint8Array): Generator<{ line: number; bytes: Uint8Array } | Rejection> {
+function* splitMessages(file: Uint8Array): Generator<{ line: number; bytes: Uint8Array } | RejectItem> {
   // This encoding has one character for each byte, so positions in the text are positions in the file.
   const text = new TextDecoder('windows-1252')
     .decode(file)
@@ -91,7 +82,7 @@ function* splitMessages(file: Uint8Array): Generator<{ line: number; bytes: Uint
   function* close(isCut: boolean): ReturnType<typeof splitMessages> {
     if (open !== undefined)
       yield isCut
-        ? { kind: 'reject', line: open.line, code: 'file-damaged' }
+        ? rejection(open.line, 'file-damaged')
         : { line: open.line, bytes: file.subarray(open.start, open.end) };
     open = undefined;
   }
@@ -106,7 +97,7 @@ function* splitMessages(file: Uint8Array): Generator<{ line: number; bytes: Uint
     if (name !== undefined) yield* close(false);
     if (name === 'MSH') count += 1;
     if (name === 'BTS' && (Number.parseInt(content.slice(4), 10) || count) !== count)
-      yield { kind: 'reject', line, code: 'file-damaged' };
+      yield rejection(line, 'file-damaged');
     if (name === 'BHS' || name === 'BTS') [count, isBatch] = [0, name === 'BHS'];
     const end = index + token.length;
     if (name === undefined || name === 'MSH') open = { line, start: end - content.length, ...open, end };
@@ -141,7 +132,7 @@ class FileCharts {
     this.#earlierCounts = new Map(Array.from(charts, ([subject, { size }]) => [subject, size]));
   }
 
-  *add(message: PatientMessage, line: number): Generator<Rejection> {
+  *add(message: PatientMessage, line: number): Generator<RejectItem> {
     const { patient, digest, recorded, unconverted, problems } = message;
     if (this.#digests.has(digest)) return;
     if (message.priorIdentifiers.length > 0)
@@ -150,12 +141,7 @@ class FileCharts {
     const subject = `Patient/${id}`;
     const chart = this.#charts.get(subject) ?? new Map<string, Resource>();
     if (chart.size - (this.#earlierCounts.get(subject) ?? 0) > PATIENT_RESOURCES_MAX)
-      return yield {
-        kind: 'reject',
-        line,
-        code: 'too-large',
-        about: { limit: { kind: 'entries', max: PATIENT_RESOURCES_MAX } },
-      };
+      return yield rejection(line, 'too-large', { limit: { kind: 'entries', max: PATIENT_RESOURCES_MAX } });
     this.#concern?.add(message);
     const draft = this.#draft(subject, chart);
     draft.isImport = true;
@@ -197,9 +183,8 @@ class FileCharts {
     for (const key of [...draft.changes.keys(), ...marked])
       if (key !== subject) this.#originals.set(key, forms);
     if (unconverted.length > 0)
-      yield { kind: 'reject', line, code: 'hl7-unconverted', about: { qualifier: unconverted.join(', ') } };
-    for (const qualifier of problems)
-      yield { kind: 'reject', line, code: 'hl7-problem', about: { qualifier } };
+      yield rejection(line, 'hl7-unconverted', { qualifier: unconverted.join(', ') });
+    for (const qualifier of problems) yield rejection(line, 'hl7-problem', { qualifier });
   }
 
   #draft(subject: string, chart: ReadonlyMap<string, Resource>): ChartDraft {
@@ -211,18 +196,12 @@ class FileCharts {
     const { patient } = message;
     const given = textOf([at(patient, 'name', 'given')].flat()[0])?.toUpperCase();
     const [number] = objectsOf(patient['identifier']);
-    const id = derivedId(
-      number?.['system'],
-      number?.['value'] ?? patient['name'],
-      patient['birthDate'],
-      given,
-    );
+    const { name, birthDate, gender } = patient;
+    const id = derivedId(number?.['system'], number?.['value'] ?? name, birthDate, given);
     const chart = this.#draft(`Patient/${id}`, this.#charts.get(`Patient/${id}`) ?? new Map());
     // A message that was imported before keeps its ids.
     if (chart.get(originalKey(chart, message)) !== undefined) return id;
-    return fileDetailsAgree(patient, chart.get(chart.subject) ?? {})
-      ? id
-      : derivedId(id, patient['name'], patient['gender']);
+    return fileDetailsAgree(patient, chart.get(chart.subject) ?? {}) ? id : derivedId(id, name, gender);
   }
 
   *items(): Generator<ParsedItem> {
@@ -240,14 +219,8 @@ class FileCharts {
       const json = JSON.stringify(versioned);
       const origin: Origin = this.#restricted.has(key) ? { restricted: 'true' } : {};
       const originals = this.#originals.get(key)?.concat(reports.get(key) ?? []);
-      yield {
-        kind: 'record',
-        line,
-        bytes: utf8(json),
-        resource: JSON.parse(json) as Resource,
-        origin,
-        ...(originals && { originals }),
-      };
+      const resource = JSON.parse(json) as Resource;
+      yield { kind: 'record', line, bytes: utf8(json), resource, origin, ...(originals && { originals }) };
     }
   }
 }

@@ -9,9 +9,7 @@ import {
   resourceKeyOf,
 } from '../identity/reference.ts';
 import { isPart, partReferencesOf } from '../parts.ts';
-import type { ParsedItem } from './import-item.ts';
-
-type RecordItem = Extract<ParsedItem, { kind: 'record' }>;
+import type { ParsedItem, ParsedRecord } from './import-item.ts';
 
 /** How far the import reads ahead for a target. An entry whose target may come even later gets no note. */
 const HELD_BYTES_MAX = 2 * 1024 * 1024;
@@ -79,18 +77,18 @@ class TargetNames {
     return this.#names.size;
   }
 
-  has(from: RecordItem, key: string): boolean {
+  has(from: ParsedRecord, key: string): boolean {
     return [sourceOf(from), fileOf(from)].some((scope) => this.#names.has(`${scope} ${key}`));
   }
 
-  drugOf(from: RecordItem): string | undefined {
+  drugOf(from: ParsedRecord): string | undefined {
     const { key } = parseReference(referenceTextOf(from.resource['medicationReference']) ?? '');
     return from.origin?.server
       ? undefined
       : (this.#names.get(`${fileOf(from)} ${key}`) ?? this.#names.get(`${sourceOf(from)} ${key}`));
   }
 
-  add(item: RecordItem, targets: readonly string[]): void {
+  add(item: ParsedRecord, targets: readonly string[]): void {
     const { resource, origin } = item;
     const [file, source] = [fileOf(item), sourceOf(item)];
     if (file !== this.#file) this.endFile();
@@ -114,16 +112,16 @@ class TargetNames {
 }
 
 /** Numbered pages count as one file. */
-const fileOf = ({ part = '' }: RecordItem): string =>
+const fileOf = ({ part = '' }: ParsedRecord): string =>
   part.replace(/(?<=page|part|chunk)[ _-]?\d+(?=[^/]*$)/i, '');
 
 /** The file or export within the input. A Bundle that names its server is a source by itself. */
-function sourceOf({ part = '', origin, resource }: RecordItem): string {
+function sourceOf({ part = '', origin, resource }: ParsedRecord): string {
   return part && (origin?.server ?? exportOf({ file: part }, resource.resourceType) ?? part);
 }
 
 /** An entry of one of our exports keeps what its first import noted. */
-const targetKeysOf = ({ resource, origin }: RecordItem): string[] =>
+const targetKeysOf = ({ resource, origin }: ParsedRecord): string[] =>
   (origin?.file ?? origin?.fileId) === undefined
     ? localKeys([...referencesIn(resource), ...partReferencesOf(resource)])
     : [];

@@ -2,7 +2,7 @@ import { encodeResource, type Authored } from '../fhir/encode-resource.ts';
 import { unreadColumns } from '../fhir/unread-columns.ts';
 import { RecordsError } from '../records-error.ts';
 import { utf8 } from '#crypto';
-import type { ParsedItem, RejectDetails } from './import-item.ts';
+import { rejection, type ParsedItem, type RejectDetails } from './import-item.ts';
 import { digest64, digestHex } from '../identity/digest-set.ts';
 import type { MeasureContext } from '../fhir/measure.ts';
 import { withForms } from './earlier-conversions/earlier-forms.ts';
@@ -24,8 +24,11 @@ export interface ReadingForm {
   readonly hadNotes?: boolean;
 }
 
+/** Where a reading stands in its file, whose it is, and when it was taken. */
+export type ReadingPlace = Pick<MeasureContext, 'subject' | 'effective'> & { readonly line: number };
+
 /** Extra data that a table row adds to a reading. */
-export interface RowExtras {
+interface RowExtras {
   /** Called only if the reading is stored. */
   readonly notes?: () => readonly RowNote[];
   /** The keys and resources that earlier releases may have generated for the row. */
@@ -37,7 +40,7 @@ export const readingIdOf = (key: string): string => `r-${digestHex(digest64(key)
 
 /** Turns a reading into an Observation, or into a rejection that does not stop the import. */
 export function observationItem(
-  { line, subject, effective }: { readonly line: number } & Pick<MeasureContext, 'subject' | 'effective'>,
+  { line, subject, effective }: ReadingPlace,
   reading: ReadingForm,
   about: RejectDetails,
   { notes, earlier = [] }: RowExtras = {},
@@ -64,7 +67,7 @@ export function observationItem(
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
     const isTold = error.code === 'unit-unknown' || error.code === 'implausible';
-    return { kind: 'reject', line, code: isTold ? error.code : 'bad-value', about };
+    return rejection(line, isTold ? error.code : 'bad-value', about);
   }
 }
 

@@ -8,7 +8,7 @@ import {
   type RejectCode,
   type RejectDetails,
 } from './import-item.ts';
-import { previewDocument, type DocumentPreview, type ImportDocument } from './documents/import-document.ts';
+import { previewDocument, type DocumentPreview, type KnownPatients } from './documents/import-document.ts';
 import { exceededLimit, type ImportLimit } from './limits.ts';
 import type { OpenedFile } from './open-records.ts';
 import { FilePeople, type FilePerson } from './file-people.ts';
@@ -79,20 +79,10 @@ export interface ImportOverview {
   };
 }
 
-const leftOutOf = (item: Extract<ImportItem, { kind: 'reject' }>): SkippedImportItem => ({
-  line: item.line,
-  code: item.code,
-  ...(item.about === undefined ? {} : { about: item.about }),
-  ...(item.part === undefined ? {} : { part: item.part }),
-});
-
 /** Builds an import overview, one item at a time. */
 export class ImportOverviewBuilder {
   readonly people = new FilePeople();
-  readonly #kinds = new Map<
-    string,
-    { what: string; unit?: string; count: number; first?: string; last?: string }
-  >();
+  readonly #kinds = new Map<string, { -readonly [K in keyof ImportKindSummary]: ImportKindSummary[K] }>();
   readonly #leftOut: SkippedImportItem[] = [];
   readonly #subject: string;
   readonly #readability = new Readability();
@@ -110,20 +100,17 @@ export class ImportOverviewBuilder {
     else if (item.kind === 'reject') {
       if (!ABOUT_STORED.has(item.code)) this.#leftOutCount += item.about?.count ?? 1;
       this.people.addSkipped(item);
+      const { line, code, about, part } = item;
       // Questions come at the end of a table, so each reason is listed at least once.
-      if (this.#leftOut.length < LEFT_OUT_MAX || !this.#leftOut.some(({ code }) => code === item.code))
-        this.#leftOut.push(leftOutOf(item));
+      if (this.#leftOut.length < LEFT_OUT_MAX || !this.#leftOut.some((one) => one.code === code))
+        this.#leftOut.push({ line, code, ...(about && { about }), ...(part !== undefined && { part }) });
     } else {
       this.#records += 1;
       this.people.add(item);
       this.#readability.add(item.resource);
+      const { what, time, type, ...preview } = previewResource(item.resource);
       // A bound such as "< 2.22 mmol/L" is previewed as text, and is counted with the numbers of its kind.
-      const {
-        what,
-        time,
-        type,
-        unit = quantityUnit(item.resource['valueQuantity']),
-      } = previewResource(item.resource);
+      const unit = preview.unit ?? quantityUnit(item.resource['valueQuantity']);
       const name = unit === undefined && vitalSignOfPart(item.resource) === undefined ? type : what;
       const key = `${name}|${unit ?? ''}`;
       const kind = this.#kinds.get(key) ?? { what: name, ...(unit === undefined ? {} : { unit }), count: 0 };
@@ -171,19 +158,18 @@ export async function buildImportOverview(
   { format, items, documents, form }: OpenedFile,
   subject: string,
   {
-    onBytes = () => undefined,
-    knownOf = () => Promise.resolve([]),
-  }: {
-    readonly onBytes?: (bytesRead: number) => void;
-    readonly knownOf?: () => Promise<readonly JsonObject[]>;
-  } = {},
+    onBytes,
+    knownOf,
+  }: { readonly onBytes?: (bytesRead: number) => void; readonly knownOf?: KnownPatients } = {},
 ): Promise<ImportOverview> {
+  let loading: ReturnType<KnownPatients> | undefined;
+  const known: KnownPatients = async () => (await (loading ??= knownOf?.())) ?? [];
   const count = new ImportOverviewBuilder(subject);
   let failure: ImportOverview['failure'];
   try {
     for await (const item of items) {
       count.add(item);
-      onBytes(item.bytesRead);
+      onBytes?.(item.bytesRead);
     }
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
@@ -192,45 +178,31 @@ export async function buildImportOverview(
   for (const person of form.stated) count.people.addUnread(person);
   const view = count.view(
     format,
-    count.people.namesAnybody(subject.replace(/^.*\//, '')) ? await knownOf() : [],
+    count.people.namesAnybody(subject.replace(/^.*\//, '')) ? await known() : [],
   );
+  const previews: DocumentPreview[] = [];
+  // One at a time, because a PDF is held in memory while it is read.
+  for (const one of documents.slice(0, DOCUMENTS_MAX))
+    previews.push(previewDocument(one, await one.describe(known)));
   return {
     ...view,
     tables: form.tables,
-    questions: await Promise.all(form.questions.map((one) => withMatches(one, knownOf))),
+    questions: await Promise.all(form.questions.map((one) => withMatches(one, known))),
     records: view.records + documents.length,
-    documents: await previewDocuments(documents.slice(0, DOCUMENTS_MAX), knownOf),
+    documents: previews,
     documentCount: documents.length,
     ...(failure && { failure }),
   };
 }
 
-async function withMatches(
-  question: ImportQuestion,
-  knownOf: () => Promise<readonly JsonObject[]>,
-): Promise<ImportQuestion> {
+async function withMatches(question: ImportQuestion, knownOf: KnownPatients): Promise<ImportQuestion> {
   if (question.answer !== 'people') return question;
   const known = await knownOf();
-  const {
-    same: own = [],
-    different = [],
-    unsure = [],
-  } = Object.groupBy(question.choices, (name) => {
+  const matches = Object.groupBy(question.choices, (name) => {
     const person = statedPerson({ name });
     return person ? compareStated(person, known) : 'unknown';
   });
+  const { same: own = [], different = [], unsure = [] } = matches;
   // Beside her own name, one that only resembles it is a relative's.
   return { ...question, own, others: own.length > 0 ? [...different, ...unsure] : different };
-}
-
-/** Previews documents one at a time, because a PDF is held in memory while it is read. */
-async function previewDocuments(
-  documents: readonly ImportDocument[],
-  knownOf: () => Promise<readonly JsonObject[]>,
-): Promise<DocumentPreview[]> {
-  const previews: DocumentPreview[] = [];
-  let known: ReturnType<typeof knownOf> | undefined;
-  for (const document of documents)
-    previews.push(previewDocument(document, await document.describe(() => (known ??= knownOf()))));
-  return previews;
 }

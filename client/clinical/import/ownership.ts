@@ -16,10 +16,9 @@ import { partReferencesOf } from '../parts.ts';
 import { objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { numberOf, sourceOf, subjectIdsOf, subjectNumberOf } from './file-people.ts';
 import { statedPersonId } from './stated-person.ts';
-import type { ParsedItem } from './import-item.ts';
 import { LinkList, nameIn, type Digest, type Links, type Name } from './link-list.ts';
+import type { ParsedRecord } from './import-item.ts';
 
-type RecordItem = Extract<ParsedItem, { kind: 'record' }>;
 const OWNERS = ['other', 'chosen'] as const;
 type Owner = (typeof OWNERS)[number];
 
@@ -38,7 +37,7 @@ const LINK_DEPTH_MAX = 16;
 const PATH_STEPS_MAX = 4;
 
 /** For an input that was not surveyed: takes everything but other people's entries, and the attachments that follow them. */
-export function ownersInOnePass(chosen: readonly string[] | undefined): (item: RecordItem) => Owner {
+export function ownersInOnePass(chosen: readonly string[] | undefined): (item: ParsedRecord) => Owner {
   const attached = new Set<string | undefined>();
   return (item) => {
     if (chosen === undefined) return 'chosen';
@@ -54,7 +53,7 @@ export function ownersInOnePass(chosen: readonly string[] | undefined): (item: R
  * Whose entry this is by its own words. Undefined if it names no patient.
  * @param chosen the ids of the people whose records are imported
  */
-function statedOwner(item: RecordItem, chosen: readonly string[]): Owner | undefined {
+function statedOwner(item: ParsedRecord, chosen: readonly string[]): Owner | undefined {
   const ids = subjectIdsOf(item);
   if (ids.length > 0) return ids.some((id) => chosen.includes(id)) ? 'chosen' : 'other';
   // An entry about several patients was already in the chart that one of our exports copies.
@@ -86,7 +85,7 @@ export class Ownership {
     this.#chosen = chosen;
   }
 
-  add(item: RecordItem, fileName: string): void {
+  add(item: ParsedRecord, fileName: string): void {
     const file = this.#files.get(fileName) ?? {
       all: new Set(),
       accounts: new Set(),
@@ -124,7 +123,7 @@ export class Ownership {
   }
 
   /** Undefined if nothing shows whose entry it is. */
-  ownerOf(item: RecordItem): Owner | undefined {
+  ownerOf(item: ParsedRecord): Owner | undefined {
     const owner = this.#statedOwner(item) ?? this.#settledOwner(identityOf(item));
     return owner ?? (this.#isUsedBy(linksOf(item), 'other') ? 'other' : undefined);
   }
@@ -140,7 +139,7 @@ export class Ownership {
     return !this.#hasChosen || owner === 'other';
   }
 
-  #statedOwner(item: RecordItem): Owner | undefined {
+  #statedOwner(item: ParsedRecord): Owner | undefined {
     if (item.stated && this.#others.has(statedPersonId(item.stated))) return 'other';
     const number = subjectNumberOf(item.resource) ?? '';
     // A person's full URL decides before the bare id, which may also be the name of a table's user.
@@ -189,12 +188,12 @@ function addNames(set: DigestSet, names: readonly Name[]): void {
  * Each file's copy of a drug or a practitioner has its own owner, because one server puts them into several patients'
  * files. Any other entry has one owner for all its copies.
  */
-function identityOf(item: RecordItem): Digest {
+function identityOf(item: ParsedRecord): Digest {
   const file = isShared(item.resource) ? item.origin?.file : '';
   return digest64(`${sourceOf(item)} ${file} ${item.origin?.fullUrl} ${digestHex(digest64(item.bytes))}`);
 }
 
-function linksOf(item: RecordItem): Links {
+function linksOf(item: ParsedRecord): Links {
   const { resource, origin } = item;
   const source = sourceOf(item) ?? '';
   const namesIn = (references: readonly (string | undefined)[]): Name[] =>
@@ -233,7 +232,7 @@ const endingsOf = (path: string): string[] =>
     .map((_, i, steps) => steps.slice(i).join('/'));
 
 /** The endings of each URL in a resource, which may name a file beside the records. */
-function filePathsIn({ resource, origin }: RecordItem): string[] {
+function filePathsIn({ resource, origin }: ParsedRecord): string[] {
   const folder = origin?.file?.slice(0, origin.file.lastIndexOf('/') + 1) ?? '';
   const elements: JsonObject[] = [resource];
   for (const element of elements)

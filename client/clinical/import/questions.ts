@@ -1,9 +1,10 @@
 /** An import's questions about a file's tables, and how a reply becomes part of `ImportAnswers`. */
 import { TEXT_ENCODINGS } from '../streams/text-decoding.ts';
 import type { ImportAnswers, ParsedItem, RejectCode } from './import-item.ts';
-import type { StatedPerson } from './stated-person.ts';
 import { COLUMN_MEANINGS } from './table/column-names.ts';
 import { SPREADSHEET_EPOCHS } from './table/serial-date.ts';
+import type { StatedCount } from './stated-person.ts';
+import { lookupOwn } from '../resource.ts';
 
 /** A table of a file, as the import reads it with the answers so far. */
 export interface ImportTable {
@@ -75,12 +76,10 @@ const PARTIAL = /-missing$|^date-number$/;
 const TABLES_MAX = 20;
 const QUESTIONS_MAX = 200;
 
+type Asked = Pick<ImportQuestion, 'answer' | 'key'>;
+
 /** Adds a reply to the answers. For `people`, call it once for each person who is chosen. */
-export function withAnswer(
-  answers: ImportAnswers,
-  { answer, key }: Pick<ImportQuestion, 'answer' | 'key'>,
-  reply: string,
-): ImportAnswers {
+export function withAnswer(answers: ImportAnswers, { answer, key }: Asked, reply: string): ImportAnswers {
   if (answer === 'columns' || answer === 'lines')
     return { ...answers, [answer]: { ...answers[answer], [key]: reply } };
   if (answer === 'people') return { ...answers, people: [...new Set(answers.people).add(reply)] };
@@ -92,12 +91,8 @@ export function withAnswer(
 }
 
 /** The reply that these answers give to a question. Undefined for `people`, which can have several. */
-export function replyIn(
-  answers: ImportAnswers,
-  { answer, key }: Pick<ImportQuestion, 'answer' | 'key'>,
-): string | undefined {
-  if (answer === 'columns' || answer === 'lines')
-    return new Map(Object.entries(answers[answer] ?? {})).get(key);
+export function replyIn(answers: ImportAnswers, { answer, key }: Asked): string | undefined {
+  if (answer === 'columns' || answer === 'lines') return lookupOwn<string>(answers[answer] ?? {}, key);
   if (answer === 'units') return answers.units?.find(({ measure = key }) => measure === key)?.unit;
   return answer === 'people' ? undefined : answers[answer]?.toString();
 }
@@ -129,7 +124,7 @@ export function questionIn(item: ParsedItem): ImportQuestion | undefined {
 /** Collects the tables and questions of a file. One answer serves all its tables, so each question is listed once. */
 export class ImportForm {
   /** The people of the tables that have questions, so that the user can be asked about them at the same time. */
-  readonly stated: { readonly details: StatedPerson; readonly records: number }[] = [];
+  readonly stated: StatedCount[] = [];
   readonly #tables = new Map<string, ImportTable>();
   readonly #questions = new Map<string, ImportQuestion>();
 

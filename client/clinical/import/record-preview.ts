@@ -2,6 +2,7 @@ import { categoryOf } from '../category.ts';
 import { clinicalMonthOf } from '../clinical-month.ts';
 import { displayResource, ENGLISH_DISPLAY_MESSAGES, renderPhraseInline } from '../display/index.ts';
 import { at, isObject, numberOf, objectsOf, textOf, type Resource } from '../resource.ts';
+import { DIASTOLIC, SYSTOLIC } from '../codes/vital-sign-codes.ts';
 
 /** A preview of a record before it is stored, as plain data in English. */
 export interface ResourcePreview {
@@ -49,10 +50,9 @@ function measuredOf(resource: Resource): Pick<ResourcePreview, 'value' | 'unit'>
   };
   const own = quantityOf(resource);
   if (own) return own;
-  const byCode = (code: string) =>
-    quantityOf(
-      objectsOf(resource['component']).find((part) => textOf(at(part, 'code', 'coding', 'code')) === code),
-    );
-  const [upper, lower] = [byCode('8480-6'), byCode('8462-4')];
+  const parts = objectsOf(resource['component']);
+  const [upper, lower] = [SYSTOLIC, DIASTOLIC].map(({ code }) =>
+    quantityOf(parts.find((part) => at(part, 'code', 'coding', 'code') === code)),
+  );
   return upper && lower ? { value: `${upper.value}/${lower.value}`, unit: upper.unit } : undefined;
 }

@@ -4,9 +4,7 @@ import { toR4 } from '../fhir-versions/to-r4.ts';
 import { withOrigin } from '../identity/origin.ts';
 import { effectiveOf, measuredDateOf } from '../measurement/interpret.ts';
 import type { Resource } from '../resource.ts';
-import type { ParsedItem } from './import-item.ts';
-
-type RecordItem = Extract<ParsedItem, { kind: 'record' }>;
+import type { ParsedItem, ParsedRecord } from './import-item.ts';
 
 /** Maximum number of results waiting for their report, and of cached reports. */
 const HELD_MAX = 10_000;
@@ -18,7 +16,7 @@ const DATING_MEMBER =
 export class ReportDates {
   readonly parents: Resource[] = [];
 
-  add({ resource, origin }: RecordItem): void {
+  add({ resource, origin }: ParsedRecord): void {
     const converted = origin && toR4(resource);
     if (converted === undefined || !mayDateOthers(converted)) return;
     if (this.parents.push(withOrigin(datingPart(converted), origin)) > 2 * HELD_MAX)
@@ -35,9 +33,9 @@ export async function* addReportDates(
   items: AsyncIterable<ParsedItem>,
   elsewhere: readonly Resource[],
 ): AsyncGenerator<ParsedItem> {
-  const held: RecordItem[] = [];
+  const held: ParsedRecord[] = [];
   const reports = new ReportDates();
-  const release = (): readonly RecordItem[] => dated(held.splice(0), [...elsewhere, ...reports.parents]);
+  const release = (): readonly ParsedRecord[] => dated(held.splice(0), [...elsewhere, ...reports.parents]);
   try {
     for await (const item of items) {
       if (item.kind !== 'record' || item.origin === undefined) {
@@ -67,7 +65,7 @@ const mayDateOthers = ({ resourceType, result, hasMember }: Resource): boolean =
 const datingPart = (resource: Resource): Resource =>
   Object.fromEntries(Object.entries(resource).filter(([name]) => DATING_MEMBER.test(name))) as Resource;
 
-function dated(held: readonly RecordItem[], parents: readonly Resource[]): readonly RecordItem[] {
+function dated(held: readonly ParsedRecord[], parents: readonly Resource[]): readonly ParsedRecord[] {
   if (held.length === 0) return held;
   const results = held.map(({ resource, origin }) => withOrigin(toR4(resource), origin));
   const context = createRecordContext([...results, ...parents], { nowMs: 0 });

@@ -47,7 +47,7 @@ export class BloodPressurePairer {
   *add(half: PressureComponent): Generator<ParsedItem> {
     if (this.#open) this.#open.push(half);
     else if (this.#joined.has(...digest64(keyOf(half)))) return;
-    else if (this.#waiting.size >= WAITING_MAX) yield { kind: 'reject', line: half.line, code: 'too-large' };
+    else if (this.#waiting.size >= WAITING_MAX) yield rejection(half.line, 'too-large');
     else this.#waiting.set(keyOf(half), half);
   }
 

@@ -6,7 +6,7 @@ import { at, codingsOf, objectsOf } from '../../resource.ts';
 import { measure, measureBloodPressure } from '../../fhir/measure.ts';
 import { vitalSignOf } from '../../codes/vital-sign-codes.ts';
 import { withForm } from '../earlier-conversions/earlier-forms.ts';
-import { WarningCounter, type ParsedItem, type RejectCode } from '../import-item.ts';
+import { rejection, WarningCounter, type ParsedItem, type RejectCode } from '../import-item.ts';
 import { observationItem, type ReadingForm } from '../observation-item.ts';
 import { isAveragedPressure } from './health-auto-export.ts';
 import { askFirst } from '../table/first-pass.ts';
@@ -45,8 +45,7 @@ export async function* importAppUpload(
     for (const [i, entry] of list.entries.entries()) {
       const time = futureIn(readAppEntry(list, entry));
       const about = { column: list.name, samples: [time ?? ''], proposed: 'skip' };
-      if (time)
-        yield* askFirst([], options, [{ kind: 'reject', line: FIRST_LINE + i, code: 'future', about }]);
+      if (time) yield* askFirst([], options, [rejection(FIRST_LINE + i, 'future', about)]);
     }
   const warnings = new WarningCounter();
   for (const list of lists) {

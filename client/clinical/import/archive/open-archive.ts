@@ -40,27 +40,30 @@ export interface FolderItems {
 }
 
 /**
- * Verifies an archive, such as a phone's export or a portal's download, and opens it.
+ * Opens a classified folder, or verifies and opens an archive, such as a phone's export or a portal's download. A damaged
+ * compressed file within either is reported, and the other files are still read.
  * @throws RecordsError `file-damaged`, `too-large`, `format-unknown`
  */
-export async function openArchive(
-  file: SeekableFile,
+export async function openFiles(
+  input: SeekableFile | SortedFolder,
   options: OpenRecordsOptions,
   onRead: (position: number) => void,
 ): Promise<FolderItems> {
-  const budget = new UnpackBudget(file.size);
-  const folder = await unzipFolder(file, '', budget, options.member?.isRestricted);
-  return readFolder(await unpackAll(folder, budget, 1), file.size, options, onRead);
-}
-
-/** Opens a classified folder. A damaged compressed file is reported, and the other files are still read. */
-export async function openSortedFolder(
-  folder: SortedFolder,
-  options: OpenRecordsOptions,
-  onRead: (position: number) => void,
-): Promise<FolderItems> {
-  const size = sizeOf(folder.data);
-  return readFolder(await unpackAll(folder, new UnpackBudget(size), 0), size, options, onRead);
+  const isArchive = 'read' in input;
+  const size = isArchive ? input.size : sizeOf(input.data);
+  const budget = new UnpackBudget(size);
+  const folder = isArchive ? await unzipFolder(input, '', budget, options.member?.isRestricted) : input;
+  const { data, documents, skipped } = await unpackAll(folder, budget, isArchive ? 1 : 0);
+  const { keepsDocuments = false, ownership } = options;
+  const { kept = [], left = [] } = Object.groupBy(documents, ({ name }) =>
+    keepsDocuments && !ownership?.excludesDocument(name) ? 'kept' : 'left',
+  );
+  const lost = skipped
+    .filter(({ code }) => keepsDocuments || code !== 'system-file')
+    .concat(left.map(({ name }) => ({ name, code: keepsDocuments ? 'other-person' : 'file-unknown' })));
+  const total = Math.max(1, sizeOf(data));
+  const items = parseFiles(data, lost, options, (done) => onRead(Math.floor((done / total) * size)));
+  return { items, documents: kept };
 }
 
 /** Classifies the members of an archive, and verifies the checksum of each member that is used. */
@@ -83,16 +86,30 @@ async function unzipFolder(
   return folder;
 }
 
-/** Unpacks a folder. A restricted entry and its attachment may be in different archives. */
+/** Replaces the compressed files in a folder with their contents. */
 async function unpackAll(folder: SortedFolder, budget: UnpackBudget, depth: number): Promise<SortedFolder> {
-  const all = await unpackNested(folder, budget, depth);
-  const data = new Set(all.data);
-  if (all.documents.length === 0 || folder.data.every((file) => data.has(file))) return all;
-  const restricted = await restrictedFiles([...data, ...all.documents.flatMap(({ files }) => files)]);
-  const documents = all.documents.map((one) =>
+  const [data, documents, skipped]: [FolderFile[], ImportDocument[], SkippedFile[]] = [[], [], []];
+  const add = async (part: SortedFolder, level: number): Promise<void> => {
+    for (const document of part.documents) documents.push(document);
+    for (const file of part.skipped) skipped.push(file);
+    for (const file of part.data)
+      try {
+        const inner = await unpack(file, budget, level);
+        if (inner) await add(inner, level + 1);
+        else data.push(file);
+      } catch (error) {
+        skipped.push(skippedFor(file.name, error));
+      }
+  };
+  await add(folder, depth);
+  const isFlat = folder.data.every((file, i) => file === data[i]);
+  if (documents.length === 0 || isFlat) return { data, documents, skipped };
+  // A restricted entry and its attachment may be in different archives.
+  const restricted = await restrictedFiles([...data, ...documents.flatMap(({ files }) => files)]);
+  const marked = documents.map((one) =>
     one.files.some((file) => restricted.has(file)) ? asRestricted(one) : one,
   );
-  return { ...all, documents };
+  return { data, documents: marked, skipped };
 }
 
 function asRestricted(document: ImportDocument): ImportDocument {
@@ -105,29 +122,6 @@ function asRestricted(document: ImportDocument): ImportDocument {
       earlierParts: async () =>
         (await earlierParts()).map((part) => ({ ...part, current: asRestricted(part.current) })),
     }),
-  };
-}
-
-/** Replaces the compressed files in a folder with their contents. */
-async function unpackNested(
-  folder: SortedFolder,
-  budget: UnpackBudget,
-  depth: number,
-): Promise<SortedFolder> {
-  const data: FolderFile[] = [];
-  const parts = [folder];
-  for (const file of folder.data)
-    try {
-      const inner = await unpack(file, budget, depth);
-      if (inner) parts.push(await unpackNested(inner, budget, depth + 1));
-      for (const one of inner ? (parts.at(-1)?.data ?? []) : [file]) data.push(one);
-    } catch (error) {
-      parts.push({ data: [], documents: [], skipped: [skippedFor(file.name, error)] });
-    }
-  return {
-    data,
-    documents: parts.flatMap((one) => one.documents),
-    skipped: parts.flatMap((one) => one.skipped),
   };
 }
 
@@ -163,39 +157,13 @@ async function unpack(
 function skippedFor(name: string, error: unknown): SkippedFile {
   if (!(error instanceof RecordsError)) throw error;
   if (error.code === 'too-large') return { name, code: error.code, ...exceededLimit(error) };
-  return {
-    name,
-    code: ['file-damaged', 'breaks-off'].includes(error.code) ? 'file-damaged' : 'file-unknown',
-  };
-}
-
-/** @param size the last position that is reported */
-function readFolder(
-  { data, documents, skipped }: SortedFolder,
-  size: number,
-  options: OpenRecordsOptions,
-  onRead: (position: number) => void,
-): FolderItems {
-  const total = Math.max(1, sizeOf(data));
-  const parse = (lost: readonly SkippedFile[]): FolderItems['items'] =>
-    parseFiles(data, lost, options, (done) => onRead(Math.floor((done / total) * size)));
-  if (options.keepsDocuments === true) {
-    const { kept = [], others = [] } = Object.groupBy(documents, ({ name }) =>
-      options.ownership?.excludesDocument(name) ? 'others' : 'kept',
-    );
-    const left = others.map(({ name }): SkippedFile => ({ name, code: 'other-person' }));
-    return { items: parse([...skipped, ...left]), documents: kept };
-  }
-  const unread = documents.map(({ name }): SkippedFile => ({ name, code: 'file-unknown' }));
-  return {
-    items: parse([...skipped.filter(({ code }) => code !== 'system-file'), ...unread]),
-    documents: [],
-  };
+  const isDamaged = error.code === 'file-damaged' || error.code === 'breaks-off';
+  return { name, code: isDamaged ? 'file-damaged' : 'file-unknown' };
 }
 
 async function* parseFiles(
   files: readonly FolderFile[],
-  skipped: readonly SkippedFile[],
+  lost: SkippedFile[],
   { stepDays = new StepSourceByDay(), ...options }: OpenRecordsOptions,
   onRead: (position: number) => void,
 ): AsyncGenerator<ParsedItem> {
@@ -206,7 +174,6 @@ async function* parseFiles(
     return parseFile(kind, file, { ...options, name, form: undefined });
   });
   const together = { earlier: new EarlierRecords(), ...options, stepDays };
-  const lost = [...skipped];
   let failure: RecordsError | undefined;
   let done = 0;
   for (const member of files) {

@@ -145,13 +145,10 @@ async function* unzip(entry: FileEntry, archive: ArchiveReader): AsyncGenerator<
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const reader = readable.getReader();
   // zip.js leaves the stream open when it fails before the first byte.
+  const cancel = (): Promise<unknown> => reader.cancel().catch(() => undefined);
   const isWhole = entry.getData(writable).then(
     () => true,
-    () =>
-      reader.cancel().then(
-        () => false,
-        () => false,
-      ),
+    () => cancel().then(() => false),
   );
   const next = () => reader.read().catch(() => Promise.reject(archive.failure()));
   try {
@@ -165,6 +162,6 @@ async function* unzip(entry: FileEntry, archive: ArchiveReader): AsyncGenerator<
     }
     if (!(await isWhole)) throw archive.failure();
   } finally {
-    await reader.cancel().catch(() => undefined);
+    await cancel();
   }
 }

@@ -23,7 +23,7 @@ const GENERATED_TITLE =
  */
 const PICTURE_SHARE_MAX = 0.1;
 
-type Drawing = { readonly AnnotationMode: typeof Library.AnnotationMode; readonly OPS: typeof Library.OPS };
+type Drawing = Pick<typeof Library, 'AnnotationMode' | 'OPS'>;
 type Pdf = Awaited<ReturnType<typeof Library.getDocument>['promise']>;
 type Page = Awaited<ReturnType<Pdf['getPage']>>;
 

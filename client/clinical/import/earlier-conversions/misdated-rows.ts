@@ -6,7 +6,7 @@
 import { digest64, DigestSet } from '../../identity/digest-set.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { namesOtherEvent } from '../table/column-names.ts';
-import type { TableLayout, ValueColumn } from '../table/layout.ts';
+import type { TableLayout } from '../table/layout.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { RowTimeReader, type RowTime } from '../table/row-time.ts';
 import type { TableImportOptions } from '../table/table-options.ts';
@@ -15,7 +15,7 @@ import type { TimeGroup } from '../table/time-columns.ts';
 import { ValueReader } from '../table/value-reader.ts';
 import { withForm } from './earlier-forms.ts';
 import { EARLIER_CONTEXT_RULES } from './misread-context.ts';
-import type { RowPlace } from '../table/value-table.ts';
+import type { RowValues } from '../table/value-table.ts';
 
 export class MisdatedRows {
   readonly #reader: RowTimeReader;
@@ -38,14 +38,10 @@ export class MisdatedRows {
   }
 
   /** Adds the forms in which a row's readings may be stored. */
-  withEarlierForms(
-    items: readonly ParsedItem[],
-    place: RowPlace,
-    columns: readonly ValueColumn[],
-  ): ParsedItem[] {
+  withEarlierForms(items: readonly ParsedItem[], place: RowValues): ParsedItem[] {
     const time = this.#times.get(place.row);
     const misdated = time && 'iso' in time && { ...place, row: place.row.copy(), effective: time.iso };
-    const earlier = misdated ? [...this.#values.read(misdated, columns)].flatMap((one) => one.items) : [];
+    const earlier = misdated ? [...this.#values.read(misdated)].flatMap((one) => one.items) : [];
     return items.map((item, i) => {
       if (item.kind !== 'record') return item;
       this.#claimed.add(...digest64(item.key ?? item.bytes));

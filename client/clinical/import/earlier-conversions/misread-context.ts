@@ -9,14 +9,14 @@
 import { namesBlood } from '../../laboratory/analytes.ts';
 import { OTHER_SPECIMEN } from '../../laboratory/specimen-names.ts';
 import type { ParsedItem } from '../import-item.ts';
-import type { TableLayout, ValueColumn } from '../table/layout.ts';
+import type { TableLayout } from '../table/layout.ts';
 import { CONTEXT_RULES, RANGE_ROLES, type ContextRules } from '../table/row-context.ts';
 import type { TableImportOptions } from '../table/table-options.ts';
 import { LIST_CELL } from '../table/table-row.ts';
 import { ValueReader, type ReadValue } from '../table/value-reader.ts';
 import { withForm } from './earlier-forms.ts';
-import type { RowPlace } from '../table/value-table.ts';
 import { hasRole } from '../table/column-names.ts';
+import type { RowValues } from '../table/value-table.ts';
 
 const MENTION =
   /\b(urin\w*|csf|cerebrospinal|liquor|pleura\w*|ascit\w*|peritone\w*|synovial|dialysate|drain|fluid|stool|sweat|saliva|arterial|cord)\b/i;
@@ -55,10 +55,8 @@ export class MisreadContext {
       .filter(({ at }) => at.name !== undefined)
       .map((one) => new ValueReader(one, options, METER_RULES));
     const others = layout.columns.filter(({ index }) => !layout.values.some((one) => one.index === index));
-    const repeated = [
-      ...Map.groupBy(others, ({ text }) => text).values(),
-      ...Map.groupBy(others, ({ role, index }) => role ?? index).values(),
-    ];
+    const byText = Map.groupBy(others, ({ text }) => text);
+    const byRole = Map.groupBy(others, ({ role, index }) => role ?? index);
 
     this.#affectsEveryRow =
       layout !== current ||
@@ -70,25 +68,21 @@ export class MisreadContext {
       layout.values.some(({ isIrregular }) => isIrregular) ||
       (hasRole(layout.columns, 'unit') && hasRole(layout.columns, 'laboratory')) ||
       mayNameSpecimen(options.part ?? '') ||
-      repeated.some((same) => CONTEXT_RULES.precede(same, layout));
+      [...byText.values(), ...byRole.values()].some((same) => CONTEXT_RULES.precede(same, layout));
   }
 
   /** Returns the items of a row's values, with the forms in which they may be stored. */
-  withEarlierForms(
-    values: readonly ReadValue[],
-    place: RowPlace,
-    columns: readonly ValueColumn[],
-  ): ParsedItem[] {
+  withEarlierForms(values: readonly ReadValue[], place: RowValues): ParsedItem[] {
     const { row } = place;
     if (!this.#affectsEveryRow && !mayNameSpecimen(row.caption) && !row.cells.some(mayBeMisread))
       return values.flatMap(({ items }) => items);
-    const apart = columns.map((column) => {
+    const apart = place.columns.map((column) => {
       const { rest: _, ...whole } = column;
       return column.isIrregular ? whole : column;
     });
     const earlier = [
-      ...this.#values.read({ ...place, row: row.copy() }, apart),
-      ...this.#meterValues.flatMap((reader) => [...reader.read({ ...place, row: row.copy() }, columns)]),
+      ...this.#values.read({ ...place, row: row.copy(), columns: apart }),
+      ...this.#meterValues.flatMap((reader) => [...reader.read({ ...place, row: row.copy() })]),
     ];
     return values.flatMap((value) => {
       const stored = earlier

@@ -5,7 +5,7 @@ import { exportDigestOf } from '../../identity/entry-origin.ts';
 import { conceptName } from '../../datatypes/codeable-concept.ts';
 import { isLimitsResource } from '../../laboratory/urgent-limits.ts';
 import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
-import type { ParsedItem } from '../import-item.ts';
+import { rejection, type ParsedItem, type ParsedRecord } from '../import-item.ts';
 
 export const asDescribed = (item: ParsedItem, description: EntryDescription): ParsedItem =>
   item.kind === 'record'
@@ -27,12 +27,11 @@ export async function* readDescriptions(items: AsyncIterable<ParsedItem>): Async
     yield item.kind === 'record' && item.copyOf === undefined ? withoutMetaDescription(item) : item;
     if (item.kind !== 'record' || !isLimitsResource(item.resource)) continue;
     const qualifier = objectsOf(item.resource['target']).map(limitText).join('; ');
-    if (qualifier !== '')
-      yield { kind: 'reject', line: item.line, code: 'alert-limits', about: { qualifier } };
+    if (qualifier !== '') yield rejection(item.line, 'alert-limits', { qualifier });
   }
 }
 
-function withoutMetaDescription(item: Extract<ParsedItem, { kind: 'record' }>): ParsedItem {
+function withoutMetaDescription(item: ParsedRecord): ParsedItem {
   const resource = withoutDescription(item.resource);
   if (resource === item.resource) return item;
   const isLabelled = metaList(item.resource, 'security').some(isAddedLabel);

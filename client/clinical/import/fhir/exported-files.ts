@@ -1,7 +1,7 @@
 /** The attached files in our own exports: Binary entries of a bundle, or the members of a tar archive after it. */
 import { RecordsError } from '../../records-error.ts';
 import { at, objectsOf, textOf } from '../../resource.ts';
-import type { ParsedItem } from '../import-item.ts';
+import type { ParsedItem, ParsedRecord } from '../import-item.ts';
 import { bytesFile, type SeekableFile } from '../../streams/seekable-file.ts';
 
 /** The URL prefix with which a record refers to an attached file. */
@@ -76,7 +76,7 @@ export async function* attachExportedFiles(
   known: ReadonlyMap<string, SeekableFile> = new Map(),
 ): AsyncGenerator<ParsedItem> {
   const files = new Map(known);
-  const naming: [Extract<ParsedItem, { kind: 'record' }>, string][] = [];
+  const naming: [ParsedRecord, string][] = [];
   let failure: RecordsError | undefined;
   try {
     for await (const one of items) {

@@ -2,7 +2,7 @@
 import { HEIGHT, WEIGHT } from '../../codes/vital-sign-codes.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
-import type { ParsedItem } from '../import-item.ts';
+import { rejection, type ParsedItem, type RejectCode, type RejectDetails } from '../import-item.ts';
 import { namesOtherEvent } from './column-names.ts';
 import { columnKeys, isMeasured, type ImportColumn } from './header-row.ts';
 import { isInertColumn, isInertLabel, nameIn, namesOwner } from './inert.ts';
@@ -80,9 +80,7 @@ export class ColumnQuestions {
   #current: (readonly [index: number, Watched])[] = [];
 
   #panel: ImportColumn | undefined;
-
   readonly #pairs = new Set<string>();
-
   #time: ImportColumn | undefined;
   #size: ImportColumn | undefined;
   readonly #days = new Set<string>();
@@ -158,17 +156,15 @@ export class ColumnQuestions {
       const { column, kind, line, hasLabel, isHarmless, cells } = watched;
       const filled = [...cells].filter((cell) => !isBlankCell(cell));
       const samples = someOf(filled);
-      if (kind === 'rival' || kind === 'component') {
-        const proposed = this.#rivalProposal(watched, filled);
-        const about = { column: key, samples, ...(proposed && { proposed }) };
-        return filled.length === 0 ? [] : [{ kind: 'reject', line, code: 'column-rival', about }];
-      }
+      const ask = (code: RejectCode, proposed?: string | false, more?: RejectDetails): ParsedItem[] => [
+        rejection(line, code, { column: key, samples, ...(proposed && { proposed }), ...more }),
+      ];
+      if (kind === 'rival' || kind === 'component')
+        return filled.length === 0 ? [] : ask('column-rival', this.#rivalProposal(watched, filled));
       const owners =
         kind === 'device' ? filled.filter((cell) => !titlesOtherSpecimen(cell) && namesOwner(cell)) : [];
-      if (owners.length > 0) {
-        const about = { column: key, samples: someOf(owners), mayNamePerson: true as const };
-        return [{ kind: 'reject', line, code: 'column-unclear', about }];
-      }
+      if (owners.length > 0)
+        return ask('column-unclear', false, { samples: someOf(owners), mayNamePerson: true });
       const areNumberedPeople = filled.length > 1 && filled.every((cell) => NUMBERED_PERSON.test(cell));
       const names = samples.map((cell) => (/^\p{Ll}/u.test(cell) ? '' : nameIn(cell)));
       const hasTwoBodies = !isHarmless && areApart([...watched.sizes.values()]);
@@ -197,13 +193,7 @@ export class ColumnQuestions {
         isHarmless;
       if (!hasTwoBodies && !areNumberedPeople && (isSettled || !(mayDivide || mayNamePerson))) return [];
       const proposed = mayHoldPeople(column) ? 'person' : !mayNamePerson && !names.some(Boolean) && 'ignore';
-      const about = {
-        column: key,
-        samples,
-        ...(proposed && { proposed }),
-        ...(mayNamePerson && { mayNamePerson }),
-      };
-      return [{ kind: 'reject', line, code: 'column-unclear', about }];
+      return ask('column-unclear', proposed, mayNamePerson ? { mayNamePerson } : {});
     });
   }
 

@@ -24,8 +24,7 @@ export interface CsvDialect {
 
 /** Reads rows from chunked text in bounded memory (RFC 4180, with any separator and line ending). */
 export class CsvRowReader {
-  readonly #separator: string;
-  readonly #isWrapped: boolean;
+  readonly #dialect: CsvDialect;
   #text = '';
   #line = 1;
   #endsInReturn = false;
@@ -34,9 +33,8 @@ export class CsvRowReader {
   readonly #widthOf: () => number | undefined;
 
   /** @param widthOf gives the number of columns under the current heading */
-  constructor({ separator, isWrapped }: CsvDialect, widthOf = (): number | undefined => undefined) {
-    this.#separator = separator;
-    this.#isWrapped = isWrapped;
+  constructor(dialect: CsvDialect, widthOf = (): number | undefined => undefined) {
+    this.#dialect = dialect;
     this.#widthOf = widthOf;
   }
 
@@ -58,12 +56,8 @@ export class CsvRowReader {
 
   *#rows(isLast: boolean): Generator<SourceRow> {
     while (this.#text !== '') {
-      const parser = new Papa.Parser({ delimiter: this.#separator, newline: '\n' });
-      const { data, errors, meta } = parser.parse(this.#text, 0, true) as {
-        data: string[][];
-        errors: { row: number }[];
-        meta: { cursor: number };
-      };
+      const parser = new Papa.Parser({ delimiter: this.#dialect.separator, newline: '\n' });
+      const { data, errors, meta } = parser.parse(this.#text, 0, true) as Papa.ParseResult<string[]>;
       let lines = 0;
       let isBroken = false;
       const misquoted = new Set(errors.map(({ row }) => row));
@@ -71,7 +65,7 @@ export class CsvRowReader {
         const spanned = linesIn(fields);
         isBroken = spanned > 1 && this.#hasStrayQuote(fields, misquoted.has(row));
         if (isBroken) break;
-        yield { line: this.#line + lines, fields: this.#isWrapped ? this.#unwrap(fields) : fields };
+        yield { line: this.#line + lines, fields: this.#unwrap(fields) };
         lines += spanned;
       }
       this.#line += lines;
@@ -85,9 +79,9 @@ export class CsvRowReader {
   }
 
   #unwrap(fields: string[]): string[] {
-    const [row = '', ...others] = fields;
-    if (others.length > 0) return fields;
-    return Papa.parse<string[]>(row, { delimiter: this.#separator }).data[0] ?? fields;
+    const [row = ''] = fields;
+    if (!this.#dialect.isWrapped || fields.length > 1) return fields;
+    return Papa.parse<string[]>(row, { delimiter: this.#dialect.separator }).data[0] ?? fields;
   }
 
   /** Whether a row of several lines is malformed, and may have swallowed other rows. */
@@ -95,7 +89,7 @@ export class CsvRowReader {
     const width = this.#widthOf();
     if (width === undefined) return false;
     const holds = (cells: number): boolean =>
-      fields.some((field) => field.includes('\n') && field.split(this.#separator).length >= cells);
+      fields.some((field) => field.includes('\n') && field.split(this.#dialect.separator).length >= cells);
     return fields.length === width ? isMisquoted && holds(width) : fields.length > width || holds(2);
   }
 

@@ -1,6 +1,6 @@
 /** Completes dates that are spread over several columns, or that lack their year. */
 import { isBlankCell } from '../../datatypes/parse-value.ts';
-import { DATE_PARTS, type DatePart } from './column-names.ts';
+import { DATE_PARTS, withRole, type DatePart } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
 import { parseTimeCell, type DateOrder } from './parse-time.ts';
 import { sampleCells, type SampleRows } from './time-columns.ts';
@@ -47,7 +47,7 @@ export class DateParts {
 
   /** @param year that of the first row, if the user has given it */
   constructor(columns: readonly ImportColumn[], rows: SampleRows, year: number | undefined) {
-    const times = columns.filter(({ role }) => role === 'time');
+    const times = withRole(columns, 'time');
     const holding = (test: (cell: string) => boolean): ImportColumn | undefined =>
       times.find(({ index }) => sampleCells(rows, index).some(test));
     const dated = holding(hasDate);

@@ -1,4 +1,4 @@
-import { TableRow } from './table-row.ts';
+import type { TableRow } from './table-row.ts';
 
 /**
  * Tells apart the equal readings of one day in a file without times. Two rows that agree in every cell are a repeat. If

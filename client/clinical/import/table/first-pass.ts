@@ -18,31 +18,29 @@ const TRIAL_ROWS_MAX = 500;
 const TRIALS_MAX = 6;
 
 /** Adds what the tables of one file share. */
-export function forNewFile(
-  options: TableImportOptions,
-): TableImportOptions & { readonly tablePeople: TablePeople } {
-  return { ...options, tablePeople: new TablePeople(), equalReadings: new EqualReadings() };
-}
+export const forNewFile = (options: TableImportOptions): TableImportOptions => ({
+  ...options,
+  tablePeople: new TablePeople(),
+  equalReadings: new EqualReadings(),
+});
 
 export const isUnreadable = (error: unknown): error is RecordsError =>
   error instanceof RecordsError && error.code.startsWith('no-');
 
-export async function surveyTable(
-  rowsOf: TablePart['rows'],
-  options: TableImportOptions,
-): Promise<TableSurvey> {
+export async function surveyTable(part: TablePart, options: TableImportOptions): Promise<TableSurvey> {
   const first: SourceRow[] = [];
-  let survey = await readOnce(rowsOf, options, first);
+  let survey = await readOnce(part, options, first);
   const lines = await impliedLines(survey, options);
   const settled = { ...options, lines: { ...lines, ...options.lines } };
-  if (Object.keys(lines).length > 0) survey = await readOnce(rowsOf, settled);
+  if (Object.keys(lines).length > 0) survey = await readOnce(part, settled);
   survey.lines = settled.lines;
+  const sample: TablePart = { ...part, rows: () => [first] };
   let [answers, open]: [ImportAnswers, ParsedItem[]] = [settled, survey.questions];
   for (let i = 0; i < TRIALS_MAX && open.length > 0; i += 1) {
     for (const question of open.flatMap((item) => questionIn(item) ?? []))
       answers = withAnswer(answers, question, trialReply(question));
     // Whether a row is in the future depends on answers that are only assumed here.
-    open = (await readOnce(() => [first], forNewFile({ ...options, ...answers, future: 'skip' }))).questions;
+    open = (await readOnce(sample, forNewFile({ ...options, ...answers, future: 'skip' }))).questions;
     survey.followUps.push(...open.filter((item) => questionIn(item)?.code !== 'column-unknown'));
   }
   return survey;
@@ -99,7 +97,7 @@ function trialReply({ answer, code, proposed, choices, samples }: ImportQuestion
 
 /** @param first receives the first rows */
 async function readOnce(
-  rowsOf: TablePart['rows'],
+  part: TablePart,
   options: TableImportOptions,
   first: SourceRow[] = [],
 ): Promise<TableSurvey> {
@@ -109,12 +107,12 @@ async function readOnce(
   const zone = place !== undefined && {
     zone: formatUtcOffset(utcOffsetsAtLocalTime(place, options.nowMs ?? Date.now())[0]),
   };
-  const table = new TableReader({ ...options, ...zone, surveying: survey });
+  const table = new TableReader({ ...options, part: part.name, ...zone, surveying: survey });
   const take = (items: Iterable<ParsedItem>): void => {
     for (const item of items) if (questionIn(item)) survey.questions.push(item);
   };
   try {
-    for await (const rows of rowsOf(table.widthOf)) {
+    for await (const rows of part.rows(table.widthOf)) {
       options.signal?.throwIfAborted();
       for (const row of rows) {
         if (first.length < TRIAL_ROWS_MAX) first.push(row);

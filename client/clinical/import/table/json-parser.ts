@@ -9,7 +9,7 @@ import type { ParsedItem } from '../import-item.ts';
 import { statedPerson, type StatedPerson } from '../stated-person.ts';
 import { readAllBytes, type ByteSource } from '../../streams/byte-reader.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
-import { isVitalRole, namesOtherEvent } from './column-names.ts';
+import { hasRole, isVitalRole, namesOtherEvent } from './column-names.ts';
 import { ownerIn, saysNothing } from './json-owner.ts';
 import { isPlannedWord } from './qualifiers.ts';
 import { isUnreadable } from './first-pass.ts';
@@ -84,13 +84,8 @@ function* rowsOf(list: readonly JsonObject[], owner: StatedPerson | undefined): 
   const hasOwnTime = paths.some((path) => path.length === 1 && parseHeading(path[0] ?? '').role === 'time');
   const headings = paths.map((path) => headingOf(path, hasOwnTime));
   const parents = paths.map(measureAround);
-  const isDetail = (i: number): boolean =>
-    ['time', 'unit'].some((role) => role === parseHeading(headings[i] ?? '').role);
-  yield {
-    line: 1,
-    fields: headings,
-    ...(parents.some((one, i) => one !== '' && isDetail(i)) && { parents }),
-  };
+  const nested = headings.filter((_, i) => parents[i]).map(parseHeading);
+  yield { line: 1, fields: headings, ...(hasRole(nested, 'time', 'unit') && { parents }) };
   for (const [i, row] of list.entries()) {
     const fields = paths.map(() => '');
     for (const [path, text] of cellsOf(row)) fields[columns.get(path.join('\0'))?.index ?? 0] = text;
@@ -158,15 +153,9 @@ function withOwner(item: ParsedItem, owner: StatedPerson): ParsedItem {
 async function tryReadList(list: TablePart | undefined, options: TableImportOptions): Promise<ParsedItem[]> {
   if (list === undefined) return [];
   const items: ParsedItem[] = [];
-  const app = {
-    source: 'json',
-    isKnownApp: true,
-    form: undefined,
-    future: 'skip',
-    repeats: 'merge',
-  } as const;
+  const app = { isKnownApp: true, form: undefined, future: 'skip', repeats: 'merge' } as const;
   try {
-    for await (const item of readParts([list], { ...options, ...app })) items.push(item);
+    for await (const item of readParts([list], { ...options, ...app, source: 'json' })) items.push(item);
   } catch (error) {
     if (!isUnreadable(error)) throw error;
   }

@@ -108,15 +108,10 @@ export function timeGroups(
       meridiem: run.find((column) => isMeridiemColumn(column, times, rows)),
     };
   });
-  return groups
-    .map((group, i) => ({
-      ...group,
-      date:
-        group.date ??
-        groups.slice(0, i).findLast(({ date }) => date)?.date ??
-        groups.find(({ date }) => date)?.date,
-    }))
-    .filter((group) => group.values.length > 0);
+  // A group without a date of its own takes the nearest to its left, or else the first.
+  let date = groups.find((group) => group.date)?.date;
+  const filled = groups.map((group) => ({ ...group, date: (date = group.date ?? date) }));
+  return filled.filter((group) => group.values.length > 0);
 }
 
 /** Whether a JSON member such as `date` stands within a measure that holds this value. */

@@ -1,6 +1,6 @@
 /** Explains a table in which no row is a heading of readings, so that the user can name its columns. */
 import { RecordsError } from '../../records-error.ts';
-import type { ParsedItem } from '../import-item.ts';
+import { rejection, type ParsedItem } from '../import-item.ts';
 import { isVitalRole } from './column-names.ts';
 import { hasMeasure, hasNamedRows, hasTime, parseHeaderRow, type ImportColumn } from './header-row.ts';
 import { isDateCell, isNumber } from './proposals.ts';
@@ -52,23 +52,15 @@ export function* refuseTable(
   const survey = options.surveying;
   if (survey && all.length > 1) {
     const dated = hasNamedRows(all) && !hasTime(all) ? above.filter(dayInLine) : [];
-    for (const row of dated) {
-      const about = {
-        column: textOfLine(row),
-        choices: ['date', 'ignore'],
-        ...(dated.length === 1 && { proposed: 'date' }),
-      };
-      survey.questions.push({ kind: 'reject', line: row.line, code: 'line-unclear', about });
-    }
+    const reply = { choices: ['date', 'ignore'], ...(dated.length === 1 && { proposed: 'date' }) };
+    for (const row of dated)
+      survey.questions.push(rejection(row.line, 'line-unclear', { column: textOfLine(row), ...reply }));
     survey.addTable({ line, columns: all, headings, titles: above.map(textOfLine) }, below, false, options);
   }
   if (heading === undefined) throw new RecordsError('no-table', { line });
   const isKnown = ({ role }: ImportColumn): boolean =>
     role === 'time' || isVitalRole(role) || (hasMeasure(columns) && role !== undefined);
-  for (const column of columns.filter((one) => !isKnown(one))) {
-    const [code, about] = unreadColumn(column, column.index);
-    yield { kind: 'reject', line, code, about };
-  }
+  for (const one of columns) if (!isKnown(one)) yield rejection(line, ...unreadColumn(one, one.index));
   const code = columns.length < 2 ? 'no-table' : hasTime(columns) ? 'no-measure-column' : 'no-time-column';
   throw new RecordsError(code, { line });
 }

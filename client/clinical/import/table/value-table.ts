@@ -1,13 +1,7 @@
 /** Finds the cells that describe a value, for the readers of vital signs and of laboratory results alike. */
 import { recordLaboratoryResult, type LaboratoryResult } from '../../fhir/measure.ts';
-import {
-  rejection,
-  WarningCounter,
-  type ParsedItem,
-  type RejectCode,
-  type RejectDetails,
-} from '../import-item.ts';
-import { observationItem, type ReadingForm, type RowExtras } from '../observation-item.ts';
+import { rejection, WarningCounter, type ParsedItem, type RejectCode } from '../import-item.ts';
+import { observationItem, type ReadingForm, type ReadingPlace } from '../observation-item.ts';
 import { parseHeadingWith, type ColumnHeading } from './column-heading.ts';
 import { withRole, type ColumnRole } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
@@ -34,17 +28,16 @@ export const KEPT_MAX = 10_000;
 /** Matches `1,125` and `250.000`, whose mark may be decimal or may group thousands. */
 export const OPEN_MARK = /^[<>≤≥= +-]*[1-9]\d{0,2}([.,])\d{3}(?![\d.,eE])/;
 
-/** A value cell that is being converted to a record. */
-export interface ValueCell {
+/** The values of one time and person in a row. */
+export interface RowValues extends ReadingPlace {
   readonly row: TableRow;
-  readonly column: ValueColumn;
-  readonly effective: string;
-  /** The person it belongs to, if the table says so. */
+  readonly columns: readonly ValueColumn[];
+  /** The person they belong to, if the table says so. */
   readonly person: string;
 }
 
-/** The values of one time and person in a row. */
-export type RowPlace = Omit<ValueCell, 'column'>;
+/** One of them, which is being converted to a record. */
+export type ValueCell = RowValues & { readonly column: ValueColumn };
 
 export const reject = ({ row, column }: ValueCell, code: RejectCode): ParsedItem =>
   rejection(row.line, code, { column: column.text });
@@ -147,21 +140,8 @@ export class ValueTable {
     const form = formOf(result);
     const others = new Map(earlier.map(formOf).map((one) => [one.key, one]));
     others.delete(form.key);
-    return this.item(
-      cell,
-      form,
-      { column: cell.column.text },
-      { notes: () => notes, earlier: [...others.values()] },
-    );
-  }
-
-  item(
-    { row, effective }: ValueCell,
-    form: ReadingForm,
-    about: RejectDetails,
-    extras: RowExtras,
-  ): ParsedItem {
-    return observationItem({ line: row.line, subject: this.options.subject, effective }, form, about, extras);
+    const extras = { notes: () => notes, earlier: [...others.values()] };
+    return observationItem(cell, form, { column: cell.column.text }, extras);
   }
 
   /** Some of the names in the rows, if none of them is a measure that can be imported. */

@@ -14,7 +14,7 @@ import {
   type VitalSign,
 } from '../../codes/vital-sign-codes.ts';
 import type { ParsedItem } from '../import-item.ts';
-import type { ReadingForm } from '../observation-item.ts';
+import { observationItem, type ReadingForm } from '../observation-item.ts';
 import { fitsSign, normalizeHeading } from './column-heading.ts';
 import type { DeviceCode } from './device-formats.ts';
 import type { ImportColumn } from './header-row.ts';
@@ -29,7 +29,7 @@ import {
 } from '../../datatypes/parse-value.ts';
 import { isPlaceWord } from './qualifiers.ts';
 import type { TableRow } from './table-row.ts';
-import { KEPT_MAX, reject, type RowPlace, type ValueCell, type ValueTable } from './value-table.ts';
+import { KEPT_MAX, reject, type RowValues, type ValueCell, type ValueTable } from './value-table.ts';
 import { lookupOwn } from '../../resource.ts';
 
 const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/;
@@ -60,16 +60,16 @@ export class VitalReader {
   }
 
   /** The reading in a later column, if it only repeats this cell in another unit. Earlier releases stored either or both. */
-  inOtherUnit({ row, column, effective }: ValueCell, other: ValueColumn): RepeatedReading | undefined {
-    const { role: sign, index, unit } = column;
+  inOtherUnit(cell: ValueCell, other: ValueColumn): RepeatedReading | undefined {
+    const { role: sign, index, unit } = cell.column;
     if (typeof sign !== 'object' || other.role !== sign || other.index <= index || other.unit === unit)
       return undefined;
-    const [first, second] = [column, other].map((one) => {
-      const written = this.#written(row.copy(), one, sign);
+    const [first, second] = [cell.column, other].map((one) => {
+      const written = this.#written(cell.row.copy(), one, sign);
       return written && { unit: one.unit ?? '', ...written };
     });
     if (!first || !second || other.rest || !isSameReading(first, second, sign)) return undefined;
-    return { ...readingOf(other, sign, second, effective), hadNotes: true, column: other };
+    return { ...readingOf({ ...cell, column: other }, sign, second), hadNotes: true, column: other };
   }
 
   /** Parses a cell, and adds the remainder in the smaller unit from the adjacent column. */
@@ -101,7 +101,7 @@ export class VitalReader {
     if (quantity === undefined) return;
     if (sign === STEPS && options.stepDays?.isCountedBy(options.name ?? '', effective) === false)
       return warnings.add('not-a-reading', row.line, { column: column.text });
-    yield this.#vitalItem(cell, readingOf(column, sign, quantity, effective), column.text, quantity, earlier);
+    yield this.#vitalItem(cell, readingOf(cell, sign, quantity), column.text, quantity, earlier);
   }
 
   /** Makes the record of a vital sign. An equal one of the same day gets a number in its key, if the user keeps it. */
@@ -125,7 +125,7 @@ export class VitalReader {
     const isNumbered = number > 0 && repeats === 'keep';
     const about = { column: heading, ...(unit === undefined ? {} : { unit }) };
     const extras = { notes: () => this.#table.rowContext(cell).notes, earlier: isNumbered ? [] : earlier };
-    return this.#table.item(cell, { key: isNumbered ? `${key}|${number}` : key, make }, about, extras);
+    return observationItem(cell, { key: isNumbered ? `${key}|${number}` : key, make }, about, extras);
   }
 
   /** Whether the user has named a column whose heading already says the same. */
@@ -202,9 +202,9 @@ export class VitalReader {
     return unit;
   }
 
-  *pair(place: RowPlace, columns: readonly ValueColumn[]): Generator<ParsedItem> {
+  *pair(place: RowValues): Generator<ParsedItem> {
     const halves: HalfPressure[] = [];
-    for (const column of columns) halves.push(yield* this.#half({ ...place, column }));
+    for (const column of place.columns) halves.push(yield* this.#half({ ...place, column }));
     yield* this.#joined(...halves);
   }
 
@@ -292,12 +292,7 @@ function outOfRange(code: DeviceCode, word: string | undefined): LaboratoryResul
   };
 }
 
-function readingOf(
-  column: ValueColumn,
-  sign: VitalSign,
-  quantity: CellQuantity,
-  effective: string,
-): ReadingForm {
+function readingOf({ column, effective }: ValueCell, sign: VitalSign, quantity: CellQuantity): ReadingForm {
   const key = `${sign.code}|${effective}|${column.unitText ?? ''}|${quantity.comparator ?? ''}${quantity.value}`;
   return { key, make: (context) => measure(sign, quantity, context) };
 }

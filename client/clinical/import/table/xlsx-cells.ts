@@ -1,12 +1,8 @@
 import { formatSerialDate, type SpreadsheetEpoch } from './serial-date.ts';
-import type { XmlHandlers } from './xlsx-package.ts';
+import type { OfficePackage } from './xlsx-package.ts';
 
-/** How the number in a cell is shown. */
-export interface CellFormat {
-  readonly hasDate: boolean;
-  readonly hasClock: boolean;
-  readonly isPercent: boolean;
-}
+/** The pattern by which the number in a cell is shown, such as `dd.mm.yyyy` or `0%`. */
+export type CellFormat = string;
 
 /** Built-in formats, which have an id but no format code in the file (ECMA-376, part 1, 18.8.30). */
 const BUILT_IN: Readonly<Record<number, string>> = {
@@ -22,27 +18,16 @@ const BUILT_IN: Readonly<Record<number, string>> = {
 /** 31 December 9999. */
 const SERIAL_DATE_MAX = 2_958_465;
 
-function formatOf(code: string): CellFormat {
-  // Literal text, colours and locales are not part of the pattern.
-  const pattern = (code.split(';')[0] ?? '').replaceAll(
-    /"[^"]*"|\\.|_.|\*.|\[(?!h+\]|m+\]|s+\])[^\]]*\]/gi,
-    '',
-  );
-  return {
-    hasDate: /[yd]|m{3}/i.test(pattern),
-    hasClock: /[hs]/i.test(pattern),
-    isPercent: pattern.includes('%'),
-  };
-}
+/** Literal text, colours and locales are not part of the pattern. */
+const formatOf = (code: string): CellFormat =>
+  (code.split(';')[0] ?? '').replaceAll(/"[^"]*"|\\.|_.|\*.|\[(?!h+\]|m+\]|s+\])[^\]]*\]/gi, '');
 
 /** The cell formats of a workbook, in the order of the indexes that its cells use. */
-export async function readCellFormats(
-  read: (handlers: XmlHandlers) => Promise<void>,
-): Promise<readonly CellFormat[]> {
+export async function readCellFormats(parts: OfficePackage, path: string | undefined): Promise<CellFormat[]> {
   const codes = new Map<string, string>();
   const formats: CellFormat[] = [];
   let isOfCells = false;
-  await read({
+  await parts.read(path, {
     open: (name, attribute) => {
       const id = attribute('numFmtId') ?? '0';
       if (name === 'numFmt') codes.set(id, attribute('formatCode') ?? '');
@@ -57,18 +42,12 @@ export async function readCellFormats(
 }
 
 /** A cell's displayed value, in a canonical form that the table reader cannot misinterpret. */
-export function workbookCellText(
-  type: string,
-  value: string,
-  format: CellFormat | undefined,
-  since: SpreadsheetEpoch,
-): string {
-  if (type !== 'n') return value;
-  const number = Number(value);
-  if ((format?.hasDate === true || format?.hasClock === true) && Math.abs(number) <= SERIAL_DATE_MAX)
-    return formatSerialDate(number, since, format.hasClock || number % 1 !== 0);
+export function numberCellText(number: number, format: CellFormat, since: SpreadsheetEpoch): string {
+  if (/[ydhs]|m{3}/i.test(format) && Math.abs(number) <= SERIAL_DATE_MAX)
+    return formatSerialDate(number, since, /[hs]/i.test(format) || number % 1 !== 0);
+  const isPercent = format.includes('%');
   // Round away floating-point noise: spreadsheets store 64.3 as 64.299999999999997.
-  const shown = String(Number((number * (format?.isPercent === true ? 100 : 1)).toPrecision(14)));
+  const shown = String(Number((number * (isPercent ? 100 : 1)).toPrecision(14)));
   // Append a zero to three decimals, which could otherwise be read as a thousands group.
-  return `${shown}${/\.\d{3}$/.test(shown) ? '0' : ''}${format?.isPercent === true ? '%' : ''}`;
+  return `${shown}${/\.\d{3}$/.test(shown) ? '0' : ''}${isPercent ? '%' : ''}`;
 }

@@ -1,6 +1,6 @@
 /** An Excel workbook (ECMA-376, part 1, 18) as sheets of rows. It reports hidden sheets, and cells that are merged or not calculated. */
 import { RecordsError } from '../../records-error.ts';
-import { readCellFormats, workbookCellText, type CellFormat } from './xlsx-cells.ts';
+import { numberCellText, readCellFormats, type CellFormat } from './xlsx-cells.ts';
 import { OfficePackage } from './xlsx-package.ts';
 import type { SpreadsheetEpoch } from './serial-date.ts';
 import type { SourceRow } from './table-row.ts';
@@ -66,7 +66,7 @@ export async function openWorkbook(archive: Uint8Array): Promise<Workbook> {
   if (sheets.length === 0) throw new RecordsError('format-unknown', { is: 'an Office file without sheets' });
   const related = await parts.relationships(path);
   const pathOf = (type: string): string | undefined => related.find((one) => one.type === type)?.path;
-  const formats = await readCellFormats((handlers) => parts.read(pathOf('styles'), handlers));
+  const formats = await readCellFormats(parts, pathOf('styles'));
   const shared = { parts, formats, daysSince, texts: await readSharedTexts(parts, pathOf('sharedStrings')) };
   return {
     daysSince,
@@ -120,7 +120,9 @@ class CellCursor {
   column = -1;
 
   /** @throws RecordsError `too-large` outside Excel's grid */
-  move(element: string, address: string | undefined): void {
+  move(element: string, attribute: (name: string) => string | undefined): void {
+    if (element !== 'row' && element !== 'c') return;
+    const address = attribute('r');
     if (element === 'row') [this.line, this.column] = [Math.max(lineOf(address ?? ''), this.line + 1), -1];
     else this.column = address === undefined ? this.column + 1 : columnOf(address);
     if (this.line > ROWS_MAX) throw new RecordsError('too-large', { rowsMax: ROWS_MAX });
@@ -143,7 +145,7 @@ async function readMergedCells(parts: OfficePackage, path: string | undefined): 
   };
   await parts.read(path, {
     open: (name, attribute) => {
-      if (name === 'row' || name === 'c') cursor.move(name, attribute('r'));
+      cursor.move(name, attribute);
       if (name === 'row') width = 0;
       else if (name === 'v' || name === 'is' || name === 'f') {
         count(cursor.column + 1 - width);
@@ -181,7 +183,8 @@ async function* readRows(
     if (isUncalculated) row.uncalculated.push(cursor.column);
     else if (type === 'e') row.fields[cursor.column] = '#ERROR';
     else if (type === 's') row.fields[cursor.column] = texts[Number(value)] ?? '';
-    else row.fields[cursor.column] = plainText(workbookCellText(type, value, formats[style], daysSince));
+    else if (type !== 'n') row.fields[cursor.column] = plainText(value);
+    else row.fields[cursor.column] = numberCellText(Number(value), formats[style] ?? '', daysSince);
   };
   const endRow = (): void => {
     const { line } = cursor;
@@ -201,7 +204,7 @@ async function* readRows(
 
   const pieces = parts.walk(path, {
     open: (name, attribute) => {
-      if (name === 'row' || name === 'c') cursor.move(name, attribute('r'));
+      cursor.move(name, attribute);
       if (name === 'row') row = { fields: [], uncalculated: [] };
       else if (name === 'c') {
         const [type, style] = [attribute('t') ?? 'n', Number(attribute('s') ?? 0)];
