@@ -5,25 +5,23 @@ import { xmlToJson } from '../fhir/xml-parser.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { withForm } from './earlier-forms.ts';
 
-/** Parses FHIR XML. A file that releases up to 0.6.0 misread is converted twice, to recognise what they stored. */
+/** Parses FHIR XML. A file that earlier releases misread is converted again, to recognise what they stored. */
 export async function* parseXmlWithEarlierForms(
   source: ByteSource,
   encoding?: string,
 ): AsyncGenerator<ParsedItem> {
   const xml = await readAllBytes(source, BUNDLE_BYTES_MAX);
-  let corrections = 0;
-  const parse = async (isCorrected: boolean): Promise<AsyncGenerator<ParsedItem, void>> => {
-    const corrects = (): boolean => {
-      corrections += 1;
-      return isCorrected;
-    };
+  const misread = new Set<string>();
+  const parse = async (imitated: readonly string[]): Promise<AsyncGenerator<ParsedItem, void>> => {
+    const corrects = (release: string): boolean => misread.add(release) && !imitated.includes(release);
     return parseFhirJson([await xmlToJson(xml, corrects, encoding)]);
   };
-  const items = await parse(true);
-  if (corrections === 0) return yield* items;
-  const earlier = await parse(false);
+  const items = await parse([]);
+  const earlier: (typeof items)[] = [];
+  if (misread.has('0.10.0')) earlier.push(await parse(['0.10.0']));
+  if (misread.has('0.6.0')) earlier.push(await parse(['0.10.0', '0.6.0']));
   for await (const item of items) {
-    const { done, value: old } = await earlier.next();
-    yield done ? item : withForm(item, old);
+    const olds = await Promise.all(earlier.map((one) => one.next()));
+    yield olds.flatMap(({ value }) => value ?? []).reduce(withForm, item);
   }
 }
