@@ -183,7 +183,7 @@ async function* parseFiles(
       const file = withProgress(await peekFile(open), (position) => onRead(start + position));
       const kind = detectFormat(file.head, file.isWhole, name);
       if (kind === 'zip' || kind === 'gzip') throw new RecordsError('file-damaged');
-      const form = options.form && formOfMember(options.form, name);
+      const form = options.form && formOfMember(options.form, name, files.length === 1);
       for await (const item of parseFile(kind, file, { ...together, name, member, form }))
         yield { ...item, part: name };
     } catch (error) {
@@ -198,17 +198,20 @@ async function* parseFiles(
   if (lost.some(({ code }) => code === 'file-damaged')) throw failure ?? new RecordsError('breaks-off');
 }
 
-/** An export has many tables that hold no readings, so they are shown, but their columns are not asked about. */
-function formOfMember(form: NonNullable<OpenRecordsOptions['form']>, part: string): typeof form {
-  let isRead = false;
+/**
+ * An export has many tables that hold no readings, so they are shown, but their columns are not asked about.
+ * @param isOnly whether there is no other data file, so that a table without headings must be what the user wants
+ */
+function formOfMember(form: NonNullable<OpenRecordsOptions['form']>, part: string, isOnly: boolean) {
+  let isWanted = false;
   return {
     stated: form.stated,
     show(table) {
-      isRead ||= table.isRead;
+      isWanted ||= table.isRead || (isOnly && table.columns.every(({ heading }) => heading === ''));
       form.show({ ...table, part });
     },
-    ask: (item) => (isRead ? form.ask({ ...item, part }) : undefined),
-  };
+    ask: (item) => (isWanted ? form.ask({ ...item, part }) : undefined),
+  } satisfies typeof form;
 }
 
 function* rejectsFor(skipped: readonly SkippedFile[]): Generator<ParsedItem> {
