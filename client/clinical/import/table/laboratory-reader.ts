@@ -62,7 +62,11 @@ export function readResult(
   const codedName = specimen !== '' || !context.hasUnreadWords ? fullName : '';
   if (mark !== shown) earlier.push(laboratoryResult(cells, shown, codedName));
   earlier.push(laboratoryResult(cells, shown, codedName, WITHOUT_EXPONENTS));
-  return table.result(cell, laboratoryResult(cells, mark, codedName), context.notes, earlier);
+  // Releases up to 0.10.0 took HL7's code for a final result for a flag.
+  const isFinal = details['status'] === 'F';
+  if (isFinal) earlier.unshift(laboratoryResult(cells, mark, codedName));
+  const result = laboratoryResult(isFinal ? { ...cells, status: 'final' } : cells, mark, codedName);
+  return table.result(cell, result, context.notes, earlier);
 }
 
 /** Whether a column follows several values, of which only the last takes it. */

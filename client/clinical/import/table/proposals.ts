@@ -48,6 +48,7 @@ const BY_HEADING: readonly (readonly [RegExp, string])[] = [
   [/^(?:year|yr|jahr|annee|ano|anno|jaar|年)$/, 'year'],
   [/^(?:month|monat|mois|mes|mese|maand|月)$/, 'month'],
   [/^(?:tag|jour|giorno|dag|日)$/, 'day of month'],
+
   [PERSON, 'person'],
 ];
 
@@ -78,6 +79,7 @@ function evidentMeaning(
   const lacks = (role: string): boolean => !columns.some((one) => one.role === role);
   const headed = BY_HEADING.find(([pattern]) => pattern.test(column.words))?.[1];
   if (headed !== undefined) return headed;
+  if (column.role === 'pressure') return 'respiratory rate';
   if (areMost(cells, (cell) => /^\d{2,3} ?\/ ?\d{2,3}$/.test(cell) && Number.parseInt(cell) > 60))
     return 'blood pressure';
   if (areMost(cells, (cell) => /^[^\s@]+@[^\s@]+$/.test(cell))) return 'person';
@@ -164,6 +166,10 @@ export function describeColumns(
   const isOpen = (one: ImportColumn): boolean =>
     one.answer === undefined &&
     (one.role === undefined ||
+      // An infant breathes faster than "RR" is taken to mean.
+      (one.role === 'pressure' &&
+        one.words === 'rr' &&
+        holds(one, rows, (cell) => /^\d\d(?: ?\/ ?min)?$/.test(cell))) ||
       ((one.role === 'kind' || (one.role === 'value' && isUnnamed)) &&
         !hasMeasure(columns) &&
         holds(one, rows, isQuantity)));

@@ -4,6 +4,7 @@ import { isEntryTime, timeColumnRank } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
 import { parseTimeCell, type TimeCell } from './parse-time.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
+import { MINUTE_MS } from '#base';
 
 /** The first rows of a table, from which its conventions are inferred. */
 export type SampleRows = readonly (readonly string[])[];
@@ -200,6 +201,20 @@ function hasOtherDays(one: ImportColumn, other: ImportColumn | undefined, rows: 
     .map((row) => [dayIn(row[one.index]), dayIn(row[other?.index ?? -1])])
     .filter((days) => !days.includes(undefined));
   return 2 * pairs.filter(([a, b]) => a !== b).length > pairs.length;
+}
+
+/** Whether written times of day are those of a column of Unix times in most rows, but not in all, even with summer time. */
+export function contradictsUnixTime(written: ImportColumn, unix: ImportColumn, rows: SampleRows): boolean {
+  const offsets = rows.flatMap((row) => {
+    const epochMs = parseTimeCell(row[unix.index] ?? '')?.epochMs;
+    const clock =
+      epochMs && row[written.index]?.includes(':') && parseTimeCell(row[written.index] ?? '')?.clock;
+    return clock && epochMs ? (Math.floor(epochMs / MINUTE_MS) - clock.hour * 60 - clock.minute) % 1440 : [];
+  });
+  const usual = offsets.toSorted((a, b) => a - b)[offsets.length >> 1] ?? 0;
+  // Zones differ by quarters of an hour, and a written time may be rounded to the minute.
+  const odd = offsets.filter((offset) => (Math.abs(offset - usual) + 1) % 15 > 2);
+  return odd.length > 0 && 2 * odd.length < offsets.length;
 }
 
 /** Recognises an AM/PM column by its heading, or by its cells if it is next to a time column. */

@@ -1,5 +1,6 @@
+import { zipSync } from 'fflate';
 import { expect, it } from 'vitest';
-import { RecordsError } from '#client/clinical';
+import { openRecords, RecordsError } from '#client/clinical';
 import { ImportForm } from '../../../../client/clinical/import/questions.ts';
 import { parseCsv } from '../../../../client/clinical/import/table/csv-parser.ts';
 import { StepSourceByDay } from '../../../../client/clinical/import/table/step-deduplication.ts';
@@ -156,6 +157,24 @@ it.each<[string, string | Uint8Array, string[], object?]>([
     ['71.2', '60', '71', '62'],
   ],
   ['a label of urine above the date', `Specimen: Urine|Collected: ${DAY}|Test,Result|Cl,20`, ['20']],
+  [
+    'a test whose answer is a date',
+    `Collected: ${DAY}|Test,Result|LMP,2024-01-05|Hb,13`,
+    ['2024-01-05', '13'],
+  ],
+  ['breaths with their unit under "RR"', `Date,RR|${DAY},28/min|${DAY},"18,5"`, ['28', '18.5']],
+  [
+    'panels under "Profile"',
+    `Date,Profile,Test,Result|${DAY},Lipid Profile,LDL,3|${DAY},CBC,Hb,13`,
+    ['3', '13'],
+  ],
+  ['people under "Profile"', `Date,Profile,Test,Result|${DAY},Ida,LDL,3|${DAY},Bo,Hb,13`, ['person-missing']],
+  [
+    'one chosen panel under "Profile"',
+    `Date,Profile,Test,Result|${DAY},Lipids,LDL,3|${DAY},CBC,Hb,13`,
+    ['13', 'other-person'],
+    { people: ['CBC'] },
+  ],
   ['negative pounds', `Date,Weight (st),Weight (lb)|${DAY},11,-2`, ['bad-value']],
   ['the only time of day', `Date,Time (self-reported),Pulse|${DAY},08:00,60`, [`60 ${DAY}T08:00:00Z`]],
 ])('reads %s', async (_, content, expected, options = {}) => {
@@ -436,4 +455,43 @@ it('stores every row of a column that the user calls the name of a test', async 
   const table = `Date,Test,Result|${DAY},Recovery,61|${DAY},Strain,14`;
   const items = await Array.fromAsync(parse(table, { columns: { Test: 'test name' } }));
   expect(items.map(({ resource }) => show(resource))).toEqual(['61', '14']);
+});
+
+const stamped = (last: string): string =>
+  `timestamp,dateText,timeText,Pulse|1710316800,${DAY},09:00,60|1710320400,${DAY},10:00,61|1710324000,${DAY},${last},62`;
+
+it.each<[string, string, object, string[]]>([
+  ['fast breaths under "RR"', `Date,RR|${DAY},64`, { RR: 'respiratory rate' }, ['64']],
+  [
+    'times that contradict a Unix time',
+    stamped('13:40'),
+    { timestamp: 'ignore', dateText: 'time', timeText: 'time' },
+    [`60 ${DAY}T09:00:00Z`, `61 ${DAY}T10:00:00Z`, `62 ${DAY}T13:40:00Z`],
+  ],
+  [
+    'times that agree with it',
+    stamped('11:00'),
+    {},
+    [`60 ${DAY}T08:00:00Z`, `61 ${DAY}T09:00:00Z`, `62 ${DAY}T10:00:00Z`],
+  ],
+])('reads %s with the proposed answers', async (_, table, columns, expected) => {
+  const form = new ImportForm();
+  await Array.fromAsync(parse(table, { form })).catch(() => undefined);
+  expect(Object.fromEntries(form.questions.map(({ key, proposed }) => [key, proposed]))).toEqual(columns);
+  const items = await Array.fromAsync(parse(table, { columns }));
+  expect(items.flatMap(({ resource }) => (resource ? show(resource) : []))).toEqual(expected);
+});
+
+it('asks about a table without headings if an archive has no other data', async () => {
+  const read = async (names: string[], columns = {}) => {
+    const zip = zipSync(
+      Object.fromEntries(names.map((name) => [name, Buffer.from(`${DAY},61\n${NEXT},62\n`)])),
+    );
+    const { items, form } = await openRecords([zip], { name: 'a.zip', subject: 'Patient/1', columns });
+    const values = (await Array.fromAsync(items)).flatMap(({ resource }) => (resource ? show(resource) : []));
+    return [...values, ...form.questions.map(({ key }) => key)];
+  };
+  expect(await read(['a.csv'])).toEqual(['#1', '#2']);
+  expect(await read(['a.csv'], { '#1': 'time', '#2': 'heart rate' })).toEqual(['61', `62 ${NEXT}`]);
+  expect(await read(['a.csv', 'b.csv'])).toEqual([]);
 });

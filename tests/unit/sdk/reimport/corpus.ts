@@ -360,6 +360,24 @@ export const CONVERSIONS: readonly Conversion[] = [
     shown: ['Symptoms: Fainting, Fatigue'],
   },
   {
+    name: 'DSTU2 XML with two family names',
+    changedAfter: '0.10.0',
+    file: 'relative.xml',
+    content: `<Practitioner xmlns="http://hl7.org/fhir"><id value="p"/><name><family value="Garcia"/><family value="Lopez"/><given value="Ana"/></name></Practitioner>`,
+    show: ({ resourceType, name }) =>
+      resourceType === 'Practitioner' ? [name[0].family].flat().join(' ') : undefined,
+    shown: ['Garcia Lopez'],
+  },
+  {
+    name: 'a table with the status F',
+    changedAfter: '0.10.0',
+    file: 'results.csv',
+    content: `Date,Test,Result,Unit,Status\n${TIME},Sodium,140,mmol/L,F\n`,
+    show: ({ valueQuantity, status, interpretation = [] }) =>
+      valueQuantity && [status, ...interpretation].join(),
+    shown: ['final'],
+  },
+  {
     name: 'DSTU2 XML with two dosages',
     file: 'order.xml',
     content: `<MedicationOrder xmlns="http://hl7.org/fhir"><id value="m"/><dateWritten value="${TIME}"/><status value="active"/><medicationCodeableConcept><text value="Prednisolone"/></medicationCodeableConcept><dosageInstruction><text value="40 mg"/></dosageInstruction><dosageInstruction><text value="then 5 mg"/></dosageInstruction></MedicationOrder>`,
