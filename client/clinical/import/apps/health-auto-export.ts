@@ -3,7 +3,7 @@
  * health-auto-export-server. Step counts are left out, because the app resends them as totals that grow.
  */
 import { DAY_MS, HOUR_MS } from '#base';
-import { isObject, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { isObject, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import {
   BODY_MASS_INDEX,
   GLUCOSE,
@@ -25,17 +25,20 @@ import {
   type TimeGrid,
 } from './app-upload.ts';
 
-const METRICS: Readonly<Record<string, VitalSign | 'pressure'>> = {
-  blood_glucose: GLUCOSE,
-  blood_oxygen_saturation: OXYGEN_SATURATION,
-  blood_pressure: 'pressure',
-  body_mass_index: BODY_MASS_INDEX,
-  body_temperature: TEMPERATURE,
-  heart_rate: HEART_RATE,
-  height: HEIGHT,
-  respiratory_rate: RESPIRATION,
-  weight_body_mass: WEIGHT,
-};
+/** The measures of Apple Health that have one value, with their types in HealthKit and their names in this app. */
+export const HEALTHKIT_MEASURES = [
+  [GLUCOSE, 'BloodGlucose', 'blood_glucose'],
+  [OXYGEN_SATURATION, 'OxygenSaturation', 'blood_oxygen_saturation'],
+  [BODY_MASS_INDEX, 'BodyMassIndex', 'body_mass_index'],
+  [TEMPERATURE, 'BodyTemperature', 'body_temperature'],
+  [HEART_RATE, 'HeartRate', 'heart_rate'],
+  [HEIGHT, 'Height', 'height'],
+  [RESPIRATION, 'RespiratoryRate', 'respiratory_rate'],
+  [WEIGHT, 'BodyMass', 'weight_body_mass'],
+] as const;
+
+const measureOf = (name: string): VitalSign | 'pressure' | undefined =>
+  name === 'blood_pressure' ? 'pressure' : HEALTHKIT_MEASURES.find((one) => one[2] === name)?.[0];
 
 /** The app's other kinds of data. An automation for one of them sends no list of metrics. */
 const OTHER_LISTS = [
@@ -68,7 +71,7 @@ export function readHealthAutoExport(json: unknown, nowMs: number): AppUpload | 
   const isDaily = grid === 'day' && metrics.some(({ list }) => list.averagedBy === 'day');
   const lists = metrics.map(({ list }): AppList => (isDaily ? { ...list, averagedBy: 'day' } : list));
   const hasOnlyBodyMeasures = metrics.every(
-    ({ list, times }) => times === 0 || BODY_MEASURES.includes(lookupOwn(METRICS, list.name)),
+    ({ list, times }) => times === 0 || BODY_MEASURES.includes(measureOf(list.name)),
   );
   return { lists: [...lists, ...others], grid, hasOnlyBodyMeasures };
 }
@@ -86,7 +89,7 @@ function readMetric(
 ): (Timing & { list: AppList }) | undefined {
   if (!Array.isArray(entries)) return undefined;
   const name = textOf(given) ?? '';
-  const measure = lookupOwn(METRICS, name);
+  const measure = measureOf(name);
   if (measure === undefined) return { list: { name, entries, read: undefined }, grid: undefined, times: 0 };
   const rows = objectsOf(entries);
   const { grid, times } = timingOf(rows, nowMs);

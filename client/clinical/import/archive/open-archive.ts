@@ -5,6 +5,7 @@ import { EarlierRecords } from '../../hl7/earlier-records.ts';
 import { RecordsError } from '../../records-error.ts';
 import { detectFormat } from '../detect-format.ts';
 import {
+  folderOf,
   openFolderFile,
   seekableFolderFile,
   sizeOf,
@@ -21,7 +22,7 @@ import type { SeekableFile } from '../../streams/seekable-file.ts';
 import { StepSourceByDay } from '../table/step-deduplication.ts';
 import { gunzip, withoutGzipSuffix } from './gzip.ts';
 import { restrictedFiles } from './restricted-files.ts';
-import { folderOf, sortFolder, type SkippedFile, type SortedFolder } from './sort-folder.ts';
+import { sortFolder, type SkippedFile, type SortedFolder } from './sort-folder.ts';
 import { UnpackBudget } from './unpack-budget.ts';
 import { listZip, verifyMember } from './zip.ts';
 

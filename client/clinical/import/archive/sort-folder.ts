@@ -6,6 +6,7 @@ import { readDicomStudy, type DicomStudy } from '../documents/dicom.ts';
 import {
   dicomDocument,
   fileDocument,
+  folderOf,
   openFolderFile,
   type FolderFile,
   type ImportDocument,
@@ -54,8 +55,6 @@ export interface SortedFolder<File extends FolderFile = FolderFile> {
 
 type Kind = 'data' | 'pdf' | 'other' | DicomStudy;
 
-export const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/') + 1);
-
 /**
  * Classifies the files, reading the start of any file whose name does not reveal its kind.
  *
@@ -76,17 +75,14 @@ export async function sortFolder<File extends FolderFile>(
   const restricted = await restrictedFiles(readable, described);
   const attachments = await exportedFiles(files);
   const [data, documents, skipped]: [File[], ImportDocument[], SkippedFile[]] = [[], [], []];
-  const groups = new Map<string, { files: [File, ...File[]]; studies: DicomStudy[] }>();
+  const images: { key: string; file: File; study: DicomStudy | undefined }[] = [];
   for (const given of files) {
     const { name } = given;
     const stated = described.get(pathKey(name));
     if (attachments.has(parseExportedPath(name)?.bundle ?? '')) continue;
     const attached = attachments.get(name);
-    const file = {
-      ...given,
-      ...(restricted.has(given) && { isRestricted: true }),
-      ...(attached && { attached }),
-    };
+    const facts = { ...(restricted.has(given) && { isRestricted: true }), ...(attached && { attached }) };
+    const file = { ...given, ...facts };
     const disc = discs.find((root) => name.startsWith(root));
     const code = isSystemFile(name.slice(chosenPart(given).length))
       ? 'system-file'
@@ -105,14 +101,14 @@ export async function sortFolder<File extends FolderFile>(
     else {
       // A DICOM disc is kept as one document, including its viewer. Loose images are grouped by study.
       const key = disc === undefined ? `study:${study?.uid || folderOf(name)}` : `disc:${disc}`;
-      const group = groups.get(key) ?? { files: [file], studies: [] };
-      if (groups.has(key)) group.files.push(file);
-      if (study !== undefined) group.studies.push(study);
-      groups.set(key, group);
+      images.push({ key, file, study });
     }
   }
-  for (const group of groups.values())
-    documents.push(dicomDocument(commonFolder(group.files), group.files, group.studies));
+  for (const group of Map.groupBy(images, ({ key }) => key).values()) {
+    const [first, ...others] = group.map(({ file }) => file);
+    const studies = group.flatMap(({ study }) => study ?? []);
+    if (first) documents.push(dicomDocument([first, ...others], studies));
+  }
   for (const document of documents) {
     const limit = exceededBy(document);
     if (limit !== undefined) skipped.push({ name: document.name, code: 'too-large', limit });
@@ -192,12 +188,6 @@ async function exportedFiles(files: readonly FolderFile[]): Promise<Map<string, 
     byBundle.set(place.bundle, attached.set(place.url, await openFolderFile(file)));
   }
   return byBundle;
-}
-
-export function commonFolder([first, ...others]: readonly [FolderFile, ...FolderFile[]]): string {
-  let folder = folderOf(first.name);
-  for (const { name } of others) while (!name.startsWith(folder)) folder = folderOf(folder.slice(0, -1));
-  return folder;
 }
 
 function exceededBy({ files, size }: ImportDocument): ImportLimit | undefined {

@@ -3,7 +3,7 @@
  * "109", and did not know some headings of a date, such as "Collected Date". Either can change any later row, so such a
  * table is read a second time, as they read it.
  */
-import { normalizeHeading, parseHeading } from '../table/column-heading.ts';
+import { normalizeHeading, parseHeading, type ColumnHeading } from '../table/column-heading.ts';
 import { isAddedTimeHeading } from '../table/column-names.ts';
 import { parseTimeCell } from '../table/parse-time.ts';
 import type { SourceRow } from '../table/table-row.ts';
@@ -18,6 +18,12 @@ export const mayBeMisread = ({ fields }: SourceRow): boolean =>
     (cell) =>
       (/\p{No}/u.test(cell) && /\p{Nd}\p{No}|\p{No}\p{Nd}|[¼-¾⅐-⅟↉]/u.test(cell)) || hasAddedLabel(cell),
   );
+
+/** A heading as those releases read it. */
+export const earlierHeading = (heading: ColumnHeading): ColumnHeading => {
+  const { text, name, words, role } = heading;
+  return role === 'time' && isAddedTimeHeading(words) ? { text, name, words } : heading;
+};
 
 /** A row that today's reader reads as those releases read the original. */
 export function asFolded(row: SourceRow): SourceRow {

@@ -2,9 +2,10 @@
  * `phr import` of releases up to 0.6.0 packed the DICOM images of each named folder separately, and images that were
  * named one by one without their folders.
  */
-import { commonFolder, sortFolder } from '../archive/sort-folder.ts';
+import { sortFolder } from '../archive/sort-folder.ts';
 import {
   dicomDocument,
+  folderOf,
   type EarlierPart,
   type FolderFile,
   type ImportDocument,
@@ -19,7 +20,7 @@ export function withEarlierParts(
   namedFolderOf: (file: FolderFile) => string | undefined,
 ): ImportDocument {
   const groups = Map.groupBy(study.files, namedFolderOf);
-  const folders = new Set(groups.get(undefined)?.map((file) => commonFolder([file])));
+  const folders = new Set(groups.get(undefined)?.map((file) => folderOf(file.name)));
   if (groups.size === 1 && folders.size <= 1) return study;
   // `sortFolder` copies its files, and names without folders may repeat.
   const originals = new Map(study.files.map((file) => [file.open, file]));
@@ -30,7 +31,7 @@ export function withEarlierParts(
       for (const earlier of (await sortFolder(named, ({ name }) => name)).documents) {
         const [first, ...others] = earlier.files.flatMap(({ open }) => originals.get(open) ?? []);
         if (first === undefined) continue;
-        const packed = dicomDocument(commonFolder([first, ...others]), [first, ...others], []);
+        const packed = dicomDocument([first, ...others], []);
         parts.push({ earlier, current: { ...packed, describe: (knownOf) => earlier.describe(knownOf) } });
       }
     }

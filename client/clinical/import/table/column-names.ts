@@ -296,12 +296,10 @@ export const isAggregateHeading = (words: string): boolean => SUMMARIES.test(wor
 
 export const namesBirth = (text: string): boolean => /birth|\bdob\b|\bborn\b|geburt|naissance/i.test(text);
 
+const OTHER_EVENT =
+  /\([^)]*\b(?:order|request|receiv|report|print|export|admi[st]|discharg|regist|auftrag|eingang)/i;
 /** Whether a remark in a time's heading, as in "Date (ordered)", names another event than the measurement. */
-export const namesOtherEvent = (text: string): boolean =>
-  namesBirth(text) ||
-  /\([^)]*\b(?:order|request|receiv|report|print|export|admi[st]|discharg|regist|auftrag|eingang)/i.test(
-    text,
-  );
+export const namesOtherEvent = (text: string): boolean => namesBirth(text) || OTHER_EVENT.test(text);
 
 /** Whether a time column says when the row was entered or reported, which may be long after the measurement. */
 export const isEntryTime = (words: string): boolean => /creat|updated|csv|result|report|befund/.test(words);

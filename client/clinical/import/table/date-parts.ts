@@ -21,15 +21,13 @@ export const lacksYear = (cell: string): boolean => !hasDate(cell) && hasDate(wi
 
 /** The columns that hold parts of a date: those that the user has named, and "Year", "Month" and "Day" if all are there. */
 function partsOf(columns: readonly ImportColumn[], isDated: boolean): Map<DatePart, ImportColumn> {
-  const headed = (part: DatePart): ImportColumn | undefined =>
-    columns.find(({ answer, words }) => answer === undefined && words === part.replace(' of month', ''));
-  const answered = (part: DatePart): ImportColumn | undefined =>
-    columns.find(({ answer }) => answer === part);
-  const isWhole =
-    !isDated && (['month', 'day of month'] as const).every((part) => answered(part) ?? headed(part));
+  const find = (part: DatePart, mayBeHeaded: boolean): ImportColumn | undefined =>
+    columns.find(({ answer }) => answer === part) ??
+    columns.find(({ answer, words }) => mayBeHeaded && !answer && words === part.replace(' of month', ''));
+  const isWhole = !isDated && Boolean(find('month', true) && find('day of month', true));
   return new Map(
     DATE_PARTS.flatMap((part) => {
-      const column = answered(part) ?? (isWhole || (part === 'year' && !isDated) ? headed(part) : undefined);
+      const column = find(part, isWhole || (part === 'year' && !isDated));
       return column ? [[part, column]] : [];
     }),
   );

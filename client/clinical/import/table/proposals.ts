@@ -182,12 +182,7 @@ export function describeColumns(
     if (heading === '' && samples.length === 0) return [];
     const meaning = proposals.has(column) ? undefined : (answer ?? (role && meaningOf(role)));
     const proposed = proposals.get(column);
-    return {
-      key: keys[index] ?? '',
-      heading,
-      samples,
-      ...(meaning && { meaning }),
-      ...(proposed && { proposed }),
-    };
+    const key = keys[index] ?? '';
+    return { key, heading, samples, ...(meaning && { meaning }), ...(proposed && { proposed }) };
   });
 }

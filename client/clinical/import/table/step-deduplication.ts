@@ -10,15 +10,6 @@ const ITEMS_WITHOUT_STEPS_MAX = 500;
 
 const TABLE_FILE = /\.(?:[ct]sv|txt|xlsx?|json)(?:\.gz)?$/i;
 
-const slotOf = (time: string): number => (time.length > 10 ? Number(time.slice(11, 13)) : WHOLE_DAY);
-
-/**
- * Identifies the table that a file belongs to. Digits are ignored for interval data, which may be split into
- * one file per day.
- */
-const tableOf = (file: string, time: string): string =>
-  slotOf(time) === WHOLE_DAY ? file : file.replaceAll(/\d+/g, '');
-
 /**
  * Chooses which table's steps to count when files are imported together. A phone's export has the same steps
  * both as daily totals and as intervals, and a phone and a watch count the same walks. Only overlapping
@@ -65,7 +56,7 @@ export class StepSourceByDay {
       if (time === undefined) continue;
       if (time.includes('T00:00:00')) midnights.set(time, (midnights.get(time) ?? 0) + steps);
       else {
-        hasHours ||= slotOf(time) !== WHOLE_DAY;
+        hasHours ||= time.includes('T');
         this.#add(file, time, steps);
       }
     }
@@ -73,9 +64,10 @@ export class StepSourceByDay {
     for (const [time, steps] of midnights) this.#add(file, time, steps);
   }
 
-  #placeOf(file: string, written: string): readonly [table: string, slot: number] {
-    const time = this.#daily.has(file) ? written.slice(0, 10) : written;
-    return [tableOf(file, time), slotOf(time)];
+  /** Digits in a file's name are ignored for interval data, which may be split into one file per day. */
+  #placeOf(file: string, time: string): readonly [table: string, slot: number] {
+    if (this.#daily.has(file) || !time.includes('T')) return [file, WHOLE_DAY];
+    return [file.replaceAll(/\d+/g, ''), Number(time.slice(11, 13))];
   }
 
   #add(file: string, time: string, steps: number): void {

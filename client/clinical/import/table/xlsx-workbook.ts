@@ -3,7 +3,7 @@ import { RecordsError } from '../../records-error.ts';
 import { numberCellText, readCellFormats, type CellFormat } from './xlsx-cells.ts';
 import { OfficePackage } from './xlsx-package.ts';
 import type { SpreadsheetEpoch } from './serial-date.ts';
-import type { SourceRow } from './table-row.ts';
+import type { SourceRow, TablePart } from './table-row.ts';
 
 /** Maximum compressed size; tables of measurements are far smaller. */
 export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;
@@ -14,20 +14,10 @@ const COLUMNS_MAX = 16_384;
 const CELLS_MAX = 50_000_000;
 const SHEETS_MAX = 1000;
 
-export interface Workbook {
-  readonly sheets: readonly Worksheet[];
+interface Workbook {
+  readonly sheets: readonly (TablePart & { readonly isHidden: boolean })[];
   /** The epoch of its serial dates. */
   readonly daysSince: SpreadsheetEpoch;
-}
-
-interface Worksheet {
-  readonly name: string;
-  readonly isHidden: boolean;
-  /**
-   * Its rows, with each cell on one line, and one empty row for each gap.
-   * @throws RecordsError `too-large`, `breaks-off`, before the first row
-   */
-  readonly rows: () => AsyncGenerator<SourceRow[]>;
 }
 
 /** A merged cell: `top` and `bottom` are lines, and `left` is its first column, from 0. */
@@ -68,13 +58,8 @@ export async function openWorkbook(archive: Uint8Array): Promise<Workbook> {
   const pathOf = (type: string): string | undefined => related.find((one) => one.type === type)?.path;
   const formats = await readCellFormats(parts, pathOf('styles'));
   const shared = { parts, formats, daysSince, texts: await readSharedTexts(parts, pathOf('sharedStrings')) };
-  return {
-    daysSince,
-    sheets: sheets.map(({ id, ...sheet }) => ({
-      ...sheet,
-      rows: () => readRows(shared, related.find((one) => one.id === id)?.path),
-    })),
-  };
+  const rowsOf = (id: string) => () => readRows(shared, related.find((one) => one.id === id)?.path);
+  return { daysSince, sheets: sheets.map(({ id, ...sheet }) => ({ ...sheet, rows: rowsOf(id) })) };
 }
 
 const isTrue = (value: string | undefined): boolean => value === '1' || value === 'true';
@@ -113,6 +98,14 @@ function columnOf(address: string): number {
 }
 
 const lineOf = (address: string): number => Number(/\d+/.exec(address)?.[0] ?? 0);
+
+const emptyCell = (type = 'n', style = '0') => ({
+  type,
+  style,
+  value: '',
+  hasValue: false,
+  hasFormula: false,
+});
 
 /** Tracks the position in a sheet, whose rows and cells may omit their addresses. */
 class CellCursor {
@@ -161,6 +154,10 @@ async function readMergedCells(parts: OfficePackage, path: string | undefined): 
   return ranges.toSorted((a, b) => b.top - a.top);
 }
 
+/**
+ * Yields a sheet's rows, with each cell on one line, and one empty row for each gap.
+ * @throws RecordsError `too-large`, `breaks-off`, before the first row
+ */
 async function* readRows(
   { parts, texts, formats, daysSince }: WorkbookParts,
   path: string | undefined,
@@ -170,7 +167,7 @@ async function* readRows(
   const rows: SourceRow[] = [];
   let row = { fields: [] as string[], uncalculated: [] as number[] };
   let lastLine = 0;
-  let cell = { type: 'n', style: 0, value: '', hasValue: false, hasFormula: false };
+  let cell = emptyCell();
   let merged: (MergedCell & { readonly text: string })[] = [];
   let isValue = false;
 
@@ -184,13 +181,12 @@ async function* readRows(
     else if (type === 'e') row.fields[cursor.column] = '#ERROR';
     else if (type === 's') row.fields[cursor.column] = texts[Number(value)] ?? '';
     else if (type !== 'n') row.fields[cursor.column] = plainText(value);
-    else row.fields[cursor.column] = numberCellText(Number(value), formats[style] ?? '', daysSince);
+    else row.fields[cursor.column] = numberCellText(Number(value), formats[Number(style)] ?? '', daysSince);
   };
   const endRow = (): void => {
     const { line } = cursor;
     merged = merged.filter(({ bottom }) => bottom >= line);
-    for (let next = ranges.at(-1); next !== undefined && next.top <= line; next = ranges.at(-1)) {
-      ranges.pop();
+    for (const next of ranges.splice(ranges.findLastIndex(({ top }) => top > line) + 1).toReversed()) {
       const text = next.top === line && row.fields[next.left] !== '#ERROR' ? row.fields[next.left] : '';
       if (next.bottom >= line) merged.push({ ...next, text: text ?? '' });
     }
@@ -206,10 +202,8 @@ async function* readRows(
     open: (name, attribute) => {
       cursor.move(name, attribute);
       if (name === 'row') row = { fields: [], uncalculated: [] };
-      else if (name === 'c') {
-        const [type, style] = [attribute('t') ?? 'n', Number(attribute('s') ?? 0)];
-        cell = { type, style, value: '', hasValue: false, hasFormula: false };
-      } else if (name === 'f') cell.hasFormula = true;
+      else if (name === 'c') cell = emptyCell(attribute('t'), attribute('s'));
+      else if (name === 'f') cell.hasFormula = true;
       isValue = name === 'v' || name === 't';
       cell.hasValue ||= isValue;
     },
