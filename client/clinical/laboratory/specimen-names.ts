@@ -9,6 +9,13 @@ export const OTHER_SPECIMEN =
 /** The codes of HL7 tables 0070 and 0487 for the same specimens, which many senders give without a text. */
 export const OTHER_SPECIMEN_CODE = /^(?:UR|URC|URT|URNS|PLR|PRT|SNV|DIAF|DRN|FLU|STL|SWT|SAL|BLDCO)$/;
 
+/**
+ * Further whole names of urine and spinal fluid. They count only as a stated specimen, and stay apart from the names above,
+ * on which the bytes of conversions depend.
+ */
+export const OTHER_SPECIMEN_NAME =
+  /^(?:(?:[\w-]+ )?(?:\w+(?:urin|harn)|midstream)|[mc]su|lc[rs]|nervenwasser|lumbal\w*|lumbar puncture|l[ií]quid[eo] c[eé](?:f|ph)alo.?ra\S+|(?:ال)?بول)$/i;
+
 /** A fluid or a drain as part of the patient's care. */
 export const FLUID_IN_CARE =
   /\b(?:iv|intravenous|pre|post|before|after)[ -](?:fluid|drain)\b|\b(?:fluid|drain) (?:bolus|challenge|overload|balance|restrict|resus|removal)/gi;

@@ -17,6 +17,7 @@ import {
   isNamedAsBloodTest,
   OTHER_SPECIMEN,
   OTHER_SPECIMEN_CODE,
+  OTHER_SPECIMEN_NAME,
   titlesOtherSpecimen,
 } from '../laboratory/specimen-names.ts';
 import { isRowId } from '../identity/reference.ts';
@@ -134,6 +135,7 @@ export function identifyTest(
   const label = typeof specimen === 'string' ? specimen : '?';
   const isOther =
     (!isSensor && OTHER_SPECIMEN_CODE.test(label)) ||
+    (coded === undefined && OTHER_SPECIMEN_NAME.test(label) && !namesBlood(label)) ||
     [specimen, name, ...titles.filter(isBinding)]
       .flatMap(specimenWords)
       .some((word) => (word === 'venous' ? OXYGEN_TESTS.has(coded?.code ?? '') : word !== 'arterial'));

@@ -117,6 +117,20 @@ describe("a laboratory's own way of writing", () => {
     expect([each(chart, 'specimen', 'display'), chart.alerts]).toEqual([[specimen], alerts]);
   });
 
+  it.each([
+    ...['Spontanurin', '24h Sammelurin', 'MSU', 'LCR', 'Liquide céphalo-rachidien', 'بول'].map(
+      (one) => [one, 0] as const,
+    ),
+    // These cannot be told from a tube of blood.
+    ...['Gold top', 'Mocz', 'Serum Sammelurin'].map((one) => [one, 1] as const),
+  ])(
+    'shows the specimen %s beside a result without a code or a range, which raises %i alerts',
+    (name, alerts) => {
+      const chart = filed(oru(obr(), obx({ 3: 'GLU^Glucose', 5: '1.9' }), spm({ 4: `^${name}` })));
+      expect([chart.alerts, chart.timeline]).toEqual([alerts, [expect.stringContaining(name)]]);
+    },
+  );
+
   it('shows a source’s remark beside the result, where it silences nothing', () => {
     const chart = filed(oru(obr({ 7: '202602030800', 15: '^^Nervenwasser, urine to follow' }), potassium));
     expect([each(chart, 'note', 'text'), chart.alerts]).toEqual([
