@@ -4,6 +4,7 @@
  * not. Such a reading may only raise an alert. It joins no trend, and clears nothing.
  */
 import { knownUnit } from '../codes/units.ts';
+import { GLUCOSE } from '../codes/vital-sign-codes.ts';
 import { commonUnits } from '../datatypes/parse-value.ts';
 import { ANALYTES } from '../laboratory/analyte-table.ts';
 import { analyteByPrintedName, nameKey } from '../laboratory/analytes.ts';
@@ -169,12 +170,16 @@ function testsByName(
     identifyTest({ ...part, code: { text } }, observation, context).specimen === 'other';
   const isRuledOut =
     exact.length + mentioned.length === 0 ||
-    mentions.some(({ rest }) => namesOtherTest(rest)) ||
+    mentions.some(({ tests, rest }) => namesOtherTest(rest) || isAverageGlucose(tests, rest)) ||
     (names.length > 0 ? names : ['']).some(isOther);
   const limited = (tests: Test[]): Test[] =>
     isRuledOut ? [] : tests.filter((test) => hasLimitsAtSomeAge(test.code));
   return { exact: limited(exact), mentioned: limited(mentioned) };
 }
+
+/** A laboratory calculates this from an HbA1c. It says nothing about the present glucose. */
+const isAverageGlucose = (tests: readonly Test[], rest: string): boolean =>
+  tests.some(({ sign }) => sign === GLUCOSE) && /\b(?:average|avg|mean|eag)\b/.test(rest);
 
 function testByWholeName(name: string): Test[] {
   const code = analyteByPrintedName(name)?.codes[0] ?? signCodeByName(name);

@@ -11,6 +11,8 @@ import { add, ago, blankDevice, listed, potassium } from './support.ts';
 const POTASSIUM = ['2823-3', 'Potassium'] as const;
 const HAEMOGLOBIN = ['718-7', 'Hemoglobin'] as const;
 const PLATELETS = ['777-3', 'Platelets'] as const;
+const CHOLESTEROL = ['14647-2', 'Cholesterol'] as const;
+const BLASTS = ['30376-8', 'Blasts'] as const;
 const EGFR = ['62238-1', 'eGFR'] as const;
 
 const coded = (system: string, code: string) => ({ coding: [{ system, code }] });
@@ -91,6 +93,15 @@ const FACTS: readonly (readonly [string, Outcome, Fact])[] = [
     result(PLATELETS, '250000', '/uL', '150.000-400.000'),
   ],
   ['a low count under points for thousands', 'marked', result(PLATELETS, '90000', '/uL', '150.000-400.000')],
+
+  ['a value within a target', 'listed', result(CHOLESTEROL, '4.6', 'mmol/L', 'TARGET <5.20')],
+  ['a value above a target', 'marked', result(CHOLESTEROL, '6.6', 'mmol/L', 'TARGET <5.20')],
+  ['a low glucose under a target', 'urgent', result(['15074-8', 'Glucose'], '2.0', 'mmol/L', 'Target <10.0')],
+  ['an unknown count within a range in G/L', 'listed', result(BLASTS, '1.2', '10*9/L', '1.0-4.0 G/L')],
+  ['an unknown count in G/L within its range', 'listed', result(BLASTS, '1.2', 'G/L', '1000-4000 /uL')],
+  ['an unknown count above a range in G/L', 'marked', result(BLASTS, '5200', '/uL', '1.0-4.0 G/L')],
+  ['an average glucose', 'marked', withoutCode('Estimated average glucose', '21.4', 'mmol/L', '3.9-7.0')],
+  ['a glucose under another name', 'urgent', withoutCode('Glucose POC', '21.4', 'mmol/L', '3.9-7.0')],
 
   ['an unknown unit', 'urgent', result(['14979-9', 'APTT'], '140', 'second(s)', ['25', '35'], 'H')],
   ['a mild value in an unknown unit', 'marked', result(POTASSIUM, '5.5', 'mM', ['3.5', '5.1'])],
