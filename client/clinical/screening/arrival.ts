@@ -12,6 +12,7 @@ import { conceptName } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';
 import { originOf } from '../identity/origin.ts';
 import { labelsOf } from '../laboratory/local-meaning.ts';
+import { isRoutingFlag } from '../meaning/message-parts.ts';
 import { isEnteredInError, type RecordContext } from '../meaning/record-context.ts';
 import { parentsOf } from '../meaning/result-parents.ts';
 import { hasSensorCode } from '../meaning/test-identity.ts';
@@ -55,7 +56,7 @@ const isRecentResult = (resource: JsonObject, context: RecordContext, isDelivere
   isListedType(resource, context) && isRecent(resource, context, isDelivered);
 
 function isListedType(resource: JsonObject, context: RecordContext): boolean {
-  if (isOriginal(resource)) return false;
+  if (isOriginal(resource) || isRoutingFlag(resource)) return false;
   const type = resourceTypeOf(resource);
   return type === 'Observation'
     ? RESULT_CATEGORIES.has(categoryOf(resource)) && !isDiaryEntry(resource, context)

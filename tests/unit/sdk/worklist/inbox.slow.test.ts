@@ -372,6 +372,30 @@ describe('nothing is added by', () => {
     expect(await send(0, order(1, '4.5'), order(2), order(3))).toEqual(['2 results to review']);
   });
 
+  it('a report’s routing flags, and its printout marks nothing', async () => {
+    using world = await World.open();
+    await using routes = await openRoutes(world);
+    const normal = 'OBX|1|NM|2823-3^Potassium^LN||4.4|mmol/L|3.5-5.0||||F';
+    const printout = 'OBX|2|FT|TXT^Display format in text^AUSPDI||Potassium 4.4||||||F';
+    const flag = (code: string, answer: string): string => `OBX|2|CE|${code}^^MetaDMPMSS||${answer}||||||F`;
+    const cases: [string[], string][] = [
+      [[normal, flag('MASQUE_PS', 'N'), flag('DESTDMP', 'Y')], '2 results to review'],
+      [[normal, flag('INVISIBLE_PATIENT', 'Y')], '3 results to review, 1 marked'],
+      [[normal, printout], '3 results to review'],
+      [[printout], '2 results to review, 1 marked'],
+    ];
+    for (const [i, [segments, expected]] of cases.entries()) {
+      await routes.hospital.send(
+        'ORU^R01',
+        ago(0),
+        `OBR|||A${i}|P^Panel|||${hl7Time(ago(0.1))}`,
+        ...segments,
+      );
+      expect(await texts(routes.gp)).toEqual([expected]);
+      await fileAll(routes.gp);
+    }
+  });
+
   it('a study’s label on reviewed results', async () => {
     using world = await World.open();
     await world.assign('alice');

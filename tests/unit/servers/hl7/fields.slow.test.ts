@@ -193,6 +193,13 @@ describe("a laboratory's own way of writing", () => {
     );
   });
 
+  it('keeps a routing flag and a printout in their report, but out of the latest results', () => {
+    const flag = obx({ 2: 'CE', 3: 'DESTDMP^Destinataire DMP^MetaDMPMSS', 5: 'Y', 6: '' });
+    const chart = filed(oru(obr(), obx(), flag, finding('K 4.1', { 3: 'TXT^Display^AUSPDI' })));
+    expect(chart.latest).toEqual(['Potassium: 4.1 mmol/L']);
+    expect(chart.timeline).toEqual([expect.stringMatching(/Destinataire DMP: Y.*Display: K 4\.1/)]);
+  });
+
   it('does not call a test unnamed because its name has a digit', () => {
     const { timeline } = filed(oru(obr(), obx({ 3: 'EP4^Alpha-1-globulin', 5: '2.1', 6: '%' })));
     expect(timeline).toEqual([expect.stringMatching(/: Alpha-1-globulin \(EP4\): 2\.1/)]);
