@@ -200,6 +200,16 @@ describe("a laboratory's own way of writing", () => {
     expect(chart.timeline).toEqual([expect.stringMatching(/Destinataire DMP: Y.*Display: K 4\.1/)]);
   });
 
+  it('names a report’s sections by their suffixes, and an analyser’s test by its code', () => {
+    const sections = ['&GDT', '70450&IMP', '&ADT'].map((code) => finding('Clear', { 3: code }));
+    expect(filed(oru(obr({ 4: 'CT^CT head' }), ...sections)).timeline).toEqual([
+      'CT head: Description: Clear; Impression: Clear; Addendum: Clear',
+    ]);
+    expect(filed(oru(obr(), obx({ 3: 'K+^M', 7: '3.5-5.1' }))).timeline).toEqual([
+      'Electrolytes: K+ (M): 4.1 mmol/L',
+    ]);
+  });
+
   it('does not call a test unnamed because its name has a digit', () => {
     const { timeline } = filed(oru(obr(), obx({ 3: 'EP4^Alpha-1-globulin', 5: '2.1', 6: '%' })));
     expect(timeline).toEqual([expect.stringMatching(/: Alpha-1-globulin \(EP4\): 2\.1/)]);
