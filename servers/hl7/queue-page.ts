@@ -26,6 +26,7 @@ import { orderContext } from './intake.ts';
 import {
   detailHtml,
   listHtml,
+  mayOverrule,
   noticeHtml,
   type HeldDetail,
   type HeldList,
@@ -113,14 +114,15 @@ export class QueuePage implements StaffPage {
     const patient = form.get('patient')?.trim() ?? '';
     if (!isDiscard && (await this.#readPatient(patient, visit.request)) === undefined)
       return this.#notice(visit, 422, 'Nothing was filed: no patient in your care has this account number.');
-    const decision = { overrule: form.get('overrule') === 'true' || form.getAll('overrule') };
+    // `true` stands for the conflict that the queue names. Nobody has seen any other.
+    const overrule = form.getAll('overrule').flatMap((one) => (one === 'true' ? (entry.reason ?? []) : one));
     const outcome = await (isDiscard
       ? this.#feed.discard(entry.id)
-      : this.#feed.fileFor(entry.id, patient, decision));
+      : this.#feed.fileFor(entry.id, patient, { overrule }));
     if (outcome === 'gone') return this.#notice(visit, 404, GONE);
     if (outcome !== 'filed' && outcome !== 'discarded')
       return wantsJson(visit)
-        ? json(409, { text: `The message is still held because ${HOLD_TEXTS[outcome]}.` })
+        ? json(409, { text: stillHeldText(outcome, overrule) })
         : await this.#show(visit, entry, outcome);
     this.#log(outcome, visit.request, entry);
     return this.#notice(visit, 200, `Message ${entry.id} was ${outcome}.`);
@@ -239,4 +241,10 @@ function personOf({ name, birthDate, gender, identifier }: JsonObject): PersonSu
       .filter(Boolean)
       .join(', '),
   };
+}
+
+function stillHeldText(reason: HoldReason, overruled: readonly string[]): string {
+  const text = `The message is still held because ${HOLD_TEXTS[reason]}.`;
+  const conflicts = [...overruled, reason].filter(mayOverrule).join();
+  return mayOverrule(reason) ? `${text} To file it all the same, pass --confirm ${conflicts}.` : text;
 }

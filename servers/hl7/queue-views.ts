@@ -44,6 +44,8 @@ const OVERRULE_LABELS: Partial<Record<HoldReason, string>> = {
   'death-contradicted': 'I have confirmed that the patient is alive',
 };
 
+export const mayOverrule = (reason: string): boolean => Object.hasOwn(OVERRULE_LABELS, reason);
+
 const link = (address: string, text: string): string =>
   `<a href="${escapeMarkup(address)}">${escapeMarkup(text)}</a>`;
 const backLink = ({ url }: StaffVisit): string => `<p>${link(url, 'Back to held messages')}</p>`;

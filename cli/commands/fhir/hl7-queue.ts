@@ -52,14 +52,19 @@ docs/HL7.md explains the reasons.`,
       options: {
         '--patient <id>': required("the patient's account number"),
         '--overrule':
-          'file it despite a result that may be newer, a recorded death or a doubt about its specimen',
+          'file it despite the conflict that "phr hl7 list" names, such as a result that may be newer',
+        '--confirm <reasons>': 'file it despite these conflicts, which a refused attempt names',
         ...OPTIONS,
       },
       run: (args) =>
-        resolve(args, {
-          patient: toHex(args.options.requiredId('patient')),
-          overrule: String(args.options.flag('overrule')),
-        }),
+        resolve(args, [
+          ['patient', toHex(args.options.requiredId('patient'))],
+          ['overrule', String(args.options.flag('overrule'))],
+          ...(args.options.text('confirm')?.split(',') ?? []).map((reason): [string, string] => [
+            'overrule',
+            reason,
+          ]),
+        ]),
     },
     {
       name: 'discard',
@@ -131,7 +136,9 @@ async function show(args: CommandArgs): Promise<ExitCode> {
   ]);
 }
 
-async function resolve(args: CommandArgs, form: Record<string, string>): Promise<ExitCode> {
+type Form = Record<string, string> | [name: string, value: string][];
+
+async function resolve(args: CommandArgs, form: Form): Promise<ExitCode> {
   for (const path of args.positionals.map(pathOf)) {
     const answer = await request<{ text: string }>(args, path, form);
     print(args, answer, [answer.text]);
@@ -165,11 +172,7 @@ const print = (args: CommandArgs, result: unknown, lines: readonly string[]): Ex
     lines.map((line) => `${stripControlCharacters(line.replaceAll('\n', ' '))}\n`).join(''),
   );
 
-async function request<T>(
-  { options, io }: CommandArgs,
-  path: string,
-  form?: Record<string, string>,
-): Promise<T> {
+async function request<T>({ options, io }: CommandArgs, path: string, form?: Form): Promise<T> {
   const base = (options.text('url') ?? URL_DEFAULT).replace(/\/$/, '');
   if (!/^https?:\/\/[^\s?#]+\/fhir$/.test(base))
     throw new UsageError(`--url takes an address such as ${URL_DEFAULT}`);

@@ -293,6 +293,25 @@ it('asks on the page about each conflict of a message', async () => {
   }
 });
 
+it('overrules in a terminal only the conflicts that the operator has seen', async () => {
+  const order = { 3: 'BOTH' };
+  await deliver(
+    potassium(9, 'F', '4', order),
+    message(potassium(10, 'P', '5', { ...order, 22: '' }), segment('SPM', { 21: 'RH^Haemolysed' })),
+  );
+  const file = (...options: string[]) => command('file', '2', '--patient', account('Ann'), ...options);
+  expect((await file('--overrule')).err).toContain('--confirm specimen-rejected,order-unclear');
+  expect(await results('Ann', 'BOTH')).toEqual(['final 4 v1']);
+  expect((await file('--confirm', 'specimen-rejected,order-unclear')).code).toBe(0);
+  expect(await results('Ann', 'BOTH')).toEqual(['preliminary 5 v2']);
+});
+
+it('files the messages of a sender that gives no control id, and each only once', async () => {
+  const sent = ['N1', 'N2'].map((number) => potassium(9, 'F', '4', { 3: number }).replace('|R9|', '||'));
+  expect(await deliver(...sent, ...sent)).toEqual([]);
+  expect([await results('Ann', 'N1'), await results('Ann', 'N2')]).toEqual([['final 4 v1'], ['final 4 v1']]);
+});
+
 it('stores an allergy, and reactivates a withdrawn one only for a new reaction', async () => {
   const search = `AllergyIntolerance?patient=${account('Ben')}`;
   const send = async (at: number, reaction: string): Promise<number> => {
