@@ -20,6 +20,8 @@ export interface SentEvent {
   readonly code: string;
   readonly place: Place;
   readonly recordedMs: number;
+  /** The time of discharge in PV1-45, or NaN. */
+  readonly dischargedMs: number;
   /** Whether the message repeats one that was applied to a visit of this patient. */
   readonly wasApplied: boolean;
 }
@@ -90,12 +92,10 @@ export function relateEvent(
   const beginsStay = isOtherVisit && !stored.place.isInpatient && kind === 'move' && namesStay;
   const isOutdated = !beginsStay && recordedMs < stored.recordedMs;
   const continues = !isOtherVisit && (isRunning(stored) || code === 'A13');
-  // Some senders turn a visit into a stay with an update.
-  const becomesStay = code === 'A08' && continues && !isOutdated && !isStay && namesStay;
   const place = continues ? updatedPlace(stored.place, stated) : stated;
   return {
     ...sent,
-    kind: becomesStay ? 'move' : kind,
+    kind: code === 'A08' && continues && !isOutdated ? kindOfUpdate(sent, stored) : kind,
     stored,
     place,
     isOnLiveWard: isLive(place.ward),
@@ -104,6 +104,15 @@ export function relateEvent(
     isOutdated,
     wasApplied: sent.wasApplied && !beginsStay,
   };
+}
+
+/** Some senders report an admission, a transfer or a discharge only with an update of the running visit. */
+function kindOfUpdate({ place, recordedMs, dischargedMs }: SentEvent, stored: WardVisit): VisitEvent['kind'] {
+  // A later time is only planned, and one before her last move is that of a cancelled discharge or another visit.
+  if (dischargedMs > stored.recordedMs && dischargedMs <= recordedMs) return 'end';
+  const becomesStay = place.isInpatient === true && !isRunningStay(stored);
+  const isElsewhere = place.ward !== '' && !`${stored.place.text}, `.startsWith(`${place.text}, `);
+  return becomesStay || isElsewhere ? 'move' : 'update';
 }
 
 type VisitState = Omit<WardVisit, 'id' | 'patient' | 'isReplayed'>;

@@ -1,6 +1,6 @@
 /** Tracks the patients currently on live wards, from ADT messages. */
 import { utf8 } from '#crypto';
-import { objectsOf, type JsonObject } from '#client/clinical';
+import { objectsOf, textOf, type JsonObject } from '#client/clinical';
 import type { PatientMessage } from '#client/clinical/hl7';
 import type { InboxFile } from './inbox-file.ts';
 import type { Place } from './skim.ts';
@@ -72,7 +72,9 @@ export class Visits {
       .toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || b.expiresMs - a.expiresMs);
     const [stored, duplicate] = known;
     const wasApplied = isRepeat && known.some(({ isReplayed }) => !isReplayed);
-    const sent = { code: message.event, place: stated, recordedMs: Date.parse(message.recorded), wasApplied };
+    const recordedMs = Date.parse(message.recorded);
+    const dischargedMs = Date.parse(textOf(message.visit?.elements['end']) ?? '');
+    const sent = { code: message.event, place: stated, recordedMs, dischargedMs, wasApplied };
     const event = relateEvent(sent, stored, isLive);
     const identifier = [...numbers, ...unsentNumbers(stored, [...numbers, ...priorIdentifiers])];
     // From a late message, only the numbers of a merge are used.

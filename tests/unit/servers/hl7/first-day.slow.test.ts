@@ -340,6 +340,24 @@ it.each(['A01:B A02:B', 'A01:', 'A01:IP', 'A04:E A08:I'])('keeps the stay that b
   expect(init.inbox.visits.running()).toHaveLength(1);
 });
 
+it.each<[string, Fields, number | undefined, string[]]>([
+  ['another bed', { 3: 'W4^7^A' }, undefined, ['W4, 7, A']],
+  ['only the ward', { 3: 'W4' }, undefined, ['W4, 2, B']],
+  ['another live ward', { 3: 'ICU^1' }, undefined, ['ICU, 1']],
+  ['a ward that is not live', { 3: 'W5^1' }, undefined, []],
+  ['another visit', { 2: 'O', 3: 'CLINIC', 19: 'V2' }, 1, ['W4, 2, B']],
+  ['a discharge', {}, 1, []],
+  ['a planned discharge', {}, 3, ['W4, 2, B']],
+  ['a discharge before her admission', {}, -1, ['W4, 2, B']],
+])('follows an update with %s', (_, fields, dischargeHour, expected) => {
+  const time = (hours: number): string => hl7Time(Date.now() + (hours - 5) * 3_600_000);
+  const sent = (event: string, hours: number, visit: string): string =>
+    message(header({ 7: time(hours), 9: `ADT^${event}` }), pid('Vic'), visit);
+  receive(sent('A01', 0, place('W4')));
+  receive(sent('A08', 2, place('W4', { ...fields, 45: dischargeHour ? time(dischargeHour) : '' })));
+  expect(init.inbox.visits.running().map((visit) => visit.place.text)).toEqual(expected);
+});
+
 it.each(['late', 'repeated'])('lists a %s admission after the end of an emergency visit', (kind) => {
   const emergency = place('W4', { 2: 'E', 19: 'V0' });
   receive(movement('A04', pid('Vic'), emergency));
