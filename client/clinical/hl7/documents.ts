@@ -5,7 +5,7 @@ import { findingOf } from '../laboratory/microbiology.ts';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { readAttachments } from './attachments.ts';
 import { Hl7Conflict, isEqual, keyOf, type ChartDraft } from './chart-draft.ts';
-import { compact, concept, conceptText, dateTime, instant, localSystem } from './datatypes.ts';
+import { commentOf, compact, concept, conceptText, dateTime, instant, localSystem } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { readValue } from './observation-value.ts';
 import { groupResults, type OrderGroup } from './order-groups.ts';
@@ -57,8 +57,8 @@ export interface SentDocument {
   readonly docStatus: string | undefined;
   /** The document's content; empty if the message is only a notification. */
   readonly content: readonly JsonObject[];
-  /** An addendum's content without our marks, from which its stored id may derive. */
-  readonly unmarked: readonly JsonObject[];
+  /** An addendum's content without our marks, as it is read today and as 0.9.0 read it. Its stored id may derive from either. */
+  readonly unmarked: readonly (readonly JsonObject[])[];
   /** Whether the message has only empty OBX segments, or changes a status without a text or file. Neither replaces a text. */
   readonly isNotice: boolean;
   /** Further elements of the DocumentReference. */
@@ -102,9 +102,10 @@ export function readDocument(
     results: one.results.filter(({ obx }) => !isDeleted(obx)),
   }));
   // A cancelled addendum may be identified by its text.
-  const read = (mark: string): JsonObject[] =>
-    readContent(isCancelled ? orders : standing, context, mark).map((attachment) => ({ attachment }));
-  const content = read(' (cancelled)');
+  const sent = isCancelled ? orders : standing;
+  const read = (mark: string, some: readonly OrderGroup[]): JsonObject[] =>
+    readContent(some, context, mark).map((attachment) => ({ attachment }));
+  const content = read(' (cancelled)', sent);
   const authors = txa.repetitions(txa.raw(9) === '' ? 5 : 9).slice(0, 8);
   return {
     key: number ? [facility, txa.field(12).components.filter(Boolean)] : undefined,
@@ -118,7 +119,7 @@ export function readDocument(
     hasAvailability: txa.at(19) !== '',
     docStatus: lookupOwn(COMPLETIONS, txa.at(17)),
     content,
-    unmarked: relation === 'appends' ? read('') : [],
+    unmarked: relation === 'appends' ? [sent, sent.map(withCapitalBreaks)].map((one) => read('', one)) : [],
     isNotice:
       (/^T0[134]$/.test(event) && !hasBody({ content })) ||
       orders.flatMap(({ results }) => results).every(({ obx, notes }) => obx.raw(5) + notes.join('') === ''),
@@ -142,6 +143,23 @@ export function readDocument(
     }),
   };
 }
+
+/** An order with `\.BR\` left in its values and comments. */
+const withCapitalBreaks = (order: OrderGroup): OrderGroup => ({
+  ...order,
+  notes: notesWithCapitalBreaks(order),
+  results: order.results.map((result) => ({
+    ...result,
+    obx: result.obx.withCapitalBreaks(),
+    notes: notesWithCapitalBreaks(result),
+  })),
+});
+
+const notesWithCapitalBreaks = ({ notes, segments }: Pick<OrderGroup, 'notes' | 'segments'>): string[] =>
+  notes.map((note) => {
+    const nte = segments.find((one) => one.name === 'NTE' && commentOf(one) === note);
+    return nte ? commentOf(nte.withCapitalBreaks()) : note;
+  });
 
 /** Reads the attached files, and joins all other content into one text. */
 function readContent(
@@ -210,7 +228,9 @@ export function applyDocument(
   // the parent.
   const isInPlace = relation === 'appends' && isEqual(document.parentKey ?? key, key);
   const parentKey = isInPlace ? key : document.parentKey;
-  const id = idOf(isInPlace ? [key, document.unmarked] : (key ?? message.digest));
+  const ids = isInPlace ? document.unmarked.map((form) => idOf([key, form])) : [];
+  const copies = ids.flatMap((one) => draft.get(`DocumentReference/${one}`) ?? []);
+  const id = textOf(copies[0]?.['id']) ?? ids[0] ?? idOf(key ?? message.digest);
   const reference = `DocumentReference/${id}`;
   const others = draft.stored('DocumentReference');
   const named = parentKey === undefined ? reference : `DocumentReference/${idOf(parentKey)}`;
@@ -265,8 +285,11 @@ export function applyDocument(
   const replaced = relation === 'replaces' && parent !== reference ? draft.get(parent) : undefined;
   if (replaced?.['status'] === 'current') draft.put({ ...replaced, status: 'superseded' });
   if (status === 'entered-in-error')
-    for (const addendum of others.filter((one) => isLinked(one, 'appends', keyOf(next))))
-      draft.put(withdrawn(addendum));
+    for (const other of [
+      ...others.filter((one) => isLinked(one, 'appends', keyOf(next))),
+      ...copies.filter((one) => one['id'] !== id),
+    ])
+      draft.put(withdrawn(other));
   return reference;
 }
 

@@ -40,6 +40,8 @@ interface Syntax {
   decode(bytes: Uint8Array): string;
   /** Set if MSH-18 names a different character set from the one in use. */
   readonly decodeAsDeclared?: Syntax['decode'];
+  /** Leaves `\.BR\` in a text, as releases up to 0.9.0 did. */
+  readonly keepsCapitalBreaks?: boolean;
 }
 
 /** One repetition of a field. Positions count from 1, and absent or null parts read as ''. */
@@ -108,6 +110,7 @@ export class Segment {
   readonly name: string;
   /** The segment's bytes as received, without the terminator. */
   readonly bytes: Uint8Array;
+  readonly #further: readonly Uint8Array[];
   readonly #parsed: Hl7Segment;
   readonly #syntax: Syntax;
 
@@ -118,6 +121,7 @@ export class Segment {
     this.#syntax = syntax;
     this.name = this.#parsed.name;
     this.bytes = bytes;
+    this.#further = further;
   }
 
   /** The positions of the fields that are not empty. */
@@ -159,6 +163,11 @@ export class Segment {
   /** A segment without fields, to stand in for one that the message lacks. */
   blank(name: string): Segment {
     return new Segment(utf8(name), this.#syntax);
+  }
+
+  /** The segment as releases up to 0.9.0 read it, for an id that derives from its text. */
+  withCapitalBreaks(): Segment {
+    return new Segment(this.bytes, { ...this.#syntax, keepsCapitalBreaks: true }, this.#further);
   }
 
   toString(): string {
@@ -379,11 +388,12 @@ function decoderFor(declared: string, problems: Set<string>): Syntax['decode'] {
 }
 
 /** Unknown escape sequences are left unchanged, so that a stray backslash does not remove text. */
-function unescapeText(text: string, { context, decode }: Syntax, padding = ''): string {
+function unescapeText(text: string, { context, decode, keepsCapitalBreaks }: Syntax, padding = ''): string {
   if (text === NULL) return '';
   if (!text.includes(context.escapeCharacter)) return text;
   const mark = `\\${context.escapeCharacter}`;
-  const sequence = String.raw`[FSTREHN]|X[\dA-Fa-f]{2,512}|\.(?:br|BR|sp|ce|fi|nf|in|ti|sk) ?[+-]?\d{0,3}`;
+  const breaks = keepsCapitalBreaks ? 'br' : 'br|BR';
+  const sequence = String.raw`[FSTREHN]|X[\dA-Fa-f]{2,512}|\.(?:${breaks}|sp|ce|fi|nf|in|ti|sk) ?[+-]?\d{0,3}`;
   const delimiters: Readonly<Record<string, string>> = {
     F: context.fieldSeparator,
     S: context.componentSeparator,

@@ -572,6 +572,20 @@ describe('a document', () => {
     expect(timeline.filter((line) => !line.startsWith('Entered in error'))).toEqual([]);
   });
 
+  it('knows an addendum that 0.9.0 stored with its line breaks unread', () => {
+    const addendum = (time: number, text: string, txa: Fields = {}): string => mdm(time, 'T06', txa, text);
+    const [text, unread] = ['For a\\.BR\\month.', 'For a\\E\\.BR\\E\\month.'];
+    const addenda = (chart: FiledChart): unknown[] =>
+      chart.ofType('DocumentReference').flatMap(({ relatesTo, status }) => (relatesTo ? [status] : []));
+    expect(addenda(filed(first, addendum(2, unread), addendum(3, text)))).toEqual(['current']);
+    // Release 0.10.0 may have stored it a second time.
+    const twice = filed(first, addendum(2, text), addendum(3, unread));
+    expect(addenda(twice.file([addendum(4, text, { 19: 'CA' })]))).toEqual([
+      'entered-in-error',
+      'entered-in-error',
+    ]);
+  });
+
   it('marks a cancelled value', () => {
     expect(filed(message(first, obx({ 11: 'X' }))).timeline[0]).toContain('4.1 mmol/L (cancelled)');
   });
