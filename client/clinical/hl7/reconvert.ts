@@ -1,7 +1,7 @@
 /**
  * Finds what earlier releases converted wrongly, by converting the stored originals again. They lost a specimen such as
- * `U^Urine`, linked susceptibilities to a colony count or a guessed organism, removed the findings that a later message
- * merely left out, and missed corrections in ADT and MDM messages.
+ * `U^Urine`, took a local code such as `MMOL` for the unit, linked susceptibilities to a colony count or a guessed organism,
+ * removed the findings that a later message merely left out, and missed corrections in ADT and MDM messages.
  */
 import { HL7_REPLACED_URL, isFromMessage, isOriginal, originalBytes } from '../codes/hl7-names.ts';
 import { parseTimeZone } from '../datatypes/time-zone.ts';
@@ -16,6 +16,7 @@ import { ChartDraft, Hl7Conflict, isEqual, keyOf } from './chart-draft.ts';
 import { compact, withNotes } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { parseMessage, type PatientMessage } from './message.ts';
+import { rankOfUnit } from './observation-value.ts';
 import { mayRestrict } from './restrictions.ts';
 import { compareRevisions, isWithdrawn, revisionOf } from './revision.ts';
 import { isUtf8, peekHeader } from './segments.ts';
@@ -244,6 +245,10 @@ function findMisconverted(stored: ByKey, converted: ByKey): Map<Resource, JsonOb
       const wasGuessed = count !== undefined && organism === undefined && converted.has(keyOf(count));
       const changes = {
         ...(wasGuessed && { derivedFrom: today['derivedFrom'] }),
+        ...(rankOf(today) > rankOf(result) && {
+          valueQuantity: today['valueQuantity'],
+          referenceRange: today['referenceRange'],
+        }),
         ...(isOtherSpecimen(today) && !isOtherSpecimen(result) && { specimen: today['specimen'] }),
         ...(count !== undefined &&
           organism !== undefined &&
@@ -299,6 +304,12 @@ const answerOf = ({ valueQuantity, valueString, valueCodeableConcept }: Resource
 ];
 
 const hasSameValue = (a: Resource, b: Resource): boolean => isEqual(answerOf(a), answerOf(b));
+
+/** How well a result's unit can be read. A missing one is left alone. */
+const rankOf = ({ valueQuantity }: Resource): number => {
+  const unit = textOf(at(valueQuantity, 'unit'));
+  return unit === undefined ? Number.NaN : rankOfUnit(unit);
+};
 
 const isOtherSpecimen = (result: Resource): boolean =>
   identifyTest(result, result, createRecordContext([], { nowMs: 0 })).specimen === 'other';

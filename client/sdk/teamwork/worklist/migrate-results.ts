@@ -68,6 +68,7 @@ const RESULT_CATEGORIES = CATEGORIES.filter((category) => category !== 'vital-si
 const RESULT_TYPES = ['type:observation', 'type:diagnosticreport'];
 /** Releases up to 0.9.0 did not screen a vital sign that had only a local code beside this one. */
 const VITAL_SIGNS_PANEL = 'loinc:8716-3';
+const UNIT_MEMBERS = ['valueQuantity', 'referenceRange'];
 
 export async function migrateResults(
   client: TeamworkClient,
@@ -83,8 +84,9 @@ export async function migrateResults(
     try {
       const { repairs, isComplete } = await planChart(client, patient, sinceMs, options);
       const written = await client.records.restate(repairs, options);
-      listed += written.length;
-      corrected += written.filter(({ change }) => change.resource !== undefined).length;
+      const added = written.filter(({ change }) => change.isListed);
+      listed += added.length;
+      corrected += added.filter(({ change }) => change.resource !== undefined).length;
       if (!isComplete) unchecked.push({ patient, code: 'incomplete' });
     } catch (error) {
       throwIfAborted(options);
@@ -126,7 +128,7 @@ async function planChart(
 ): Promise<{ repairs: Restatement[]; isComplete: boolean }> {
   const { entries, opened, isComplete } = await openEarlierResults(client, patient, sinceMs, options);
   if (entries.length === 0) return { repairs: [], isComplete };
-  const [{ birthDate }, shown, reconverted] = await Promise.all([
+  const [{ birthDate }, { isShown, isWaiting }, reconverted] = await Promise.all([
     client.alerts.writerLimits(patient, options),
     findShown(
       client,
@@ -140,21 +142,29 @@ async function planChart(
   // Today's limits for this patient say nothing about an earlier value.
   const context: RecordContext = { ...createRecordContext(resources, { nowMs: 0 }), birthDate, limits: {} };
   const seen = new Set<unknown>(
-    entries.filter((one) => !one.isJudged && shown(one)).map(({ resource }) => resource),
+    entries.filter((one) => !one.isJudged && isShown(one)).map(({ resource }) => resource),
   );
   const repairs = entries.flatMap((entry): Restatement[] => {
     const { resource } = entry;
     const next = reconverted?.restored.get(resource) ?? reconverted?.noted.get(resource);
     const changes = reconverted?.changes.get(resource);
     if (entry.isJudged) return next ? [repair(entry, next)] : [];
-    if (changes && !wasEdited(entry, changes)) return [repair(entry, { ...(next ?? resource), ...changes })];
-    if (next) return [repair(entry, next)];
-    if (isUnfoundBloodGroup(entry)) return [repair(entry)];
     // Whoever has been shown a report's result has seen the report.
     const results = objectsOf(resource['result']).map((one) => context.resolve(one, resource));
     const nowMs = originalOf((sameVersions(entry)[0] ?? entry.current).hit).timeMs;
     const isSeen = [resource, ...results].some((one) => seen.has(one));
-    return !isSeen && needsLateReview(resource, { ...context, nowMs }) ? [repair(entry)] : [];
+    const isMissed = (version: Resource): boolean =>
+      !isSeen && needsLateReview(version, { ...context, nowMs });
+    if (changes && !wasEdited(entry, changes)) {
+      const changed = { ...(next ?? resource), ...changes };
+      const isOnlyUnit = !next && Object.keys(changes).every((name) => UNIT_MEMBERS.includes(name));
+      // A sender that has its own codes for units uses them for every result, most of which are normal.
+      const isListed = !isOnlyUnit || isWaiting(entry) || isMissed(changed);
+      if (isListed) return [repair(entry, changed)];
+      return hasAlert(entry) ? [] : [repairQuietly(entry, changed)];
+    }
+    if (next) return [repair(entry, next)];
+    return isUnfoundBloodGroup(entry) || isMissed(resource) ? [repair(entry)] : [];
   });
   return { repairs, isComplete };
 }
@@ -232,13 +242,13 @@ async function openEarlierResults(
 const sameVersions = ({ versions, current }: Entry): OpenedRecord[] =>
   versions.filter(({ resource }) => equalBytes(resource, current.resource));
 
-/** Returns a test of whether an entry is on the worklist, or has been. */
+/** Returns tests of whether an entry waits in the inbox, and of whether it is on the worklist or has been. */
 async function findShown(
   { alerts }: TeamworkClient,
   patient: Uint8Array,
   entries: readonly Entry[],
   options: CallOptions,
-): Promise<(entry: Entry) => boolean> {
+): Promise<Record<'isShown' | 'isWaiting', (entry: Entry) => boolean>> {
   const hits = entries.flatMap(sameVersions).map(({ hit }) => hit);
   const [waiting, acknowledgements] = await Promise.all([
     alerts.toReview({ patient }, options),
@@ -247,18 +257,29 @@ async function findShown(
       options,
     ),
   ]);
-  const ids = new Set([...waiting.hits, ...hits.filter((_, i) => acknowledgements[i])].map(idOf));
-  return (entry) =>
-    sameVersions(entry).some(
-      ({ hit, keywords }) => ids.has(idOf(hit)) || keywords.some(({ keyword }) => keyword === ALERT_KEYWORD),
-    );
+  const among = (some: readonly Hit[]) => {
+    const ids = new Set(some.map(idOf));
+    return (entry: Entry): boolean => sameVersions(entry).some(({ hit }) => ids.has(idOf(hit)));
+  };
+  const isWaiting = among(waiting.hits);
+  const isAcknowledged = among(hits.filter((_, i) => acknowledgements[i]));
+  return { isWaiting, isShown: (entry) => hasAlert(entry) || isWaiting(entry) || isAcknowledged(entry) };
 }
+
+const hasAlert = (entry: Entry): boolean =>
+  sameVersions(entry).some(({ keywords }) => keywords.some(({ keyword }) => keyword === ALERT_KEYWORD));
 
 /** Whether somebody has changed one of these members since the result was first stored. */
 const wasEdited = ({ versions }: Entry, changes: JsonObject): boolean =>
   Object.keys(changes).some(
-    (name) => new Set(versions.map((one) => JSON.stringify(parseRecordResource(one)?.[name]))).size > 1,
+    (name) => new Set(versions.map((one) => JSON.stringify(memberOf(one, name)))).size > 1,
   );
+
+/** A quantity's number is left out, because the stored one is known to be the sender's last. */
+function memberOf(record: OpenedRecord, name: string): unknown {
+  const member = parseRecordResource(record)?.[name];
+  return name === 'valueQuantity' ? { ...objectsOf(member)[0], value: undefined } : member;
+}
 
 /** A version with today's keywords, which is marked in the inbox. */
 function repair({ current, resource }: Entry, next?: Resource): Restatement {
@@ -278,4 +299,11 @@ function repair({ current, resource }: Entry, next?: Resource): Restatement {
       isListed: true,
     },
   };
+}
+
+/** A version with today's keywords, which stays out of the inbox. */
+function repairQuietly(entry: Entry, next: Resource): Restatement {
+  const { record, change } = repair(entry, next);
+  const { resource = record.resource, keywords = [] } = change;
+  return { record, change: { resource, keywords: keywords.filter((one) => one !== REVIEW_KEYWORD) } };
 }

@@ -189,6 +189,29 @@ it('restores the specimen and the organism that 0.9.0 lost, unless a clinician h
   expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 0 });
 });
 
+it('gives results the unit that 0.9.0 did not read, and lists no normal one for it', async () => {
+  using world = await openPractice();
+  const { patient } = world;
+  await importMessage(
+    await releasedClient('0.9.0', world, 'partner'),
+    patient,
+    `OBR|1||A1|UE^Electrolytes|||${hl7Time(ago(2))}`,
+    'OBX|1|NM|2823-3^Potassium^LN||7.1|MMOL^mmol/L^L||N|||F',
+    'OBX|2|NM|2951-2^Sodium^LN||140|MMOL^mmol/L^L|135-145||||F',
+    'OBX|3|NM|2075-0^Chloride^LN||118|MMOL^mmol/L^L|98-107|H|||F',
+  );
+  const gp = await world.fresh('gp');
+  expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ unchecked: [] });
+  const { entries } = await gp.chart({ patient }).search({ type: 'Observation' });
+  expect(entries.map(({ resource }) => at(resource, 'valueQuantity', 'unit'))).toEqual(
+    Array(3).fill('mmol/L'),
+  );
+  const { results, ...others } = await worklistOf(world);
+  expect(others).toEqual({});
+  expect(results!.map(({ code }) => at(code, 'text')).toSorted()).toEqual(['Chloride', 'Potassium']);
+  expect(await gp.worklist.migrateResults(EVERYTHING)).toMatchObject({ listed: 0 });
+});
+
 it('takes from a susceptibility the organism that 0.9.0 only guessed', async () => {
   using world = await openPractice();
   const { patient } = world;
