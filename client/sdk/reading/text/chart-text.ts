@@ -6,8 +6,10 @@ import { BoundedMap } from '#base';
 import {
   displayedFiles,
   holdersOf,
+  isFromMessage,
   isHl7Original,
   markedSentences,
+  namesAllergy,
   ownTextOf,
   wordsOf,
   type DisplayedFile,
@@ -26,7 +28,14 @@ import { recordGaps, type ChartGap, type UnreadFile } from '../entries/gaps.ts';
 import type { FoundRecords } from '../entries/source.ts';
 import { readExtracts } from '../extracts/read-extracts.ts';
 import { contextWithFiles, findFiles, isFilePart, isReadable } from './entry-files.ts';
-import { matchesText, readEntryText, readPdfs, shownResource, type EntryText } from './entry-text.ts';
+import {
+  matchesBesideAllergies,
+  matchesText,
+  readEntryText,
+  readPdfs,
+  shownResource,
+  type EntryText,
+} from './entry-text.ts';
 import {
   findVisible,
   idOf,
@@ -159,16 +168,24 @@ export class ChartText {
     }
   }
 
-  /** The records whose text and keywords have every term. An HL7 message is left out if its report matches. */
+  /** The records whose text and keywords have every term. An HL7 message is left out if its report or its allergy stands for it. */
   match(terms: SearchTerms): Hit[] {
-    const hits = this.#texts.filter(({ text }) => matchesText(text, terms)).map(({ hit }) => hit);
+    const found = this.#texts.filter(({ text }) => matchesText(text, terms));
+    const hits = found.map(({ hit }) => hit);
     const records = this.#cached(hits);
     const [matching, context] = [new Set(records.map(shownResource)), this.#memory.derived?.context];
+    const allergies = [...matching].filter(
+      (one) => one.resourceType === 'AllergyIntolerance' && isFromMessage(one),
+    );
+    const texts = new Map(found.map(({ hit, text }) => [idOf(hit), text]));
     const repeats = records.filter((record) => {
       const resource = shownResource(record);
-      return (
-        context && isHl7Original(resource) && holdersOf(resource, context).some((one) => matching.has(one))
-      );
+      const text = texts.get(idOf(record.hit));
+      if (!isHl7Original(resource) || text === undefined) return false;
+      // Only an allergy's own entry says whether it still applies.
+      if (allergies.some((one) => namesAllergy(resource, one)) && !matchesBesideAllergies(text, terms))
+        return true;
+      return context && holdersOf(resource, context).some((one) => matching.has(one));
     });
     const left = new Set(repeats.map(({ hit }) => idOf(hit)));
     return hits.filter((hit) => !left.has(idOf(hit)));

@@ -66,6 +66,13 @@ export const withWordForms = (terms: SearchTerms, known: ReadonlySet<string>): S
 export const matchesText = ({ folded, keywords }: EntryText, terms: SearchTerms): boolean =>
   terms.every((term) => term.some((keyword) => keywords.has(keyword) || hasWord(folded, keyword)));
 
+/** Whether an HL7 message, whose passages are its segments, has a term outside its allergies. */
+export function matchesBesideAllergies({ passages }: EntryText, terms: SearchTerms): boolean {
+  const others = passages.filter((one) => typeof one !== 'string' || !/^(?:AL1|IAM)\W/.test(one));
+  const folded = foldText(ownTextOf(others));
+  return terms.flat().some((keyword) => hasWord(folded, keyword));
+}
+
 /** A record's resource. A record that is no FHIR resource is shown as a file, so it gets a resource that holds it. */
 export function shownResource(record: OpenedRecord): Resource {
   const { mediaType: contentType, resource: bytes } = record;

@@ -273,3 +273,29 @@ it('reads the results and reports of a laboratory that is enrolled as a device',
   const found = await (await world.fresh('pat')).chart().search({ text: 'schistocytes', fullText: true });
   expect([found.entries.length, found.complete]).toEqual([2, true]);
 });
+
+it('finds an allergy that its HL7 sender has ended as its entry, and not as its messages', async () => {
+  using world = await World.open();
+  await world.enrol();
+  const chart = (await world.as('gp')).chart({ patient: world.patient });
+  const message = (hour: number, ...segments: string[]): string =>
+    [
+      `MSH|^~\\&|PAS|EAST|||202602031${hour}00+0000||ADT^A60|M${hour}|P|2.5.1`,
+      'PID|1||77^^^EAST^MR||Example^pat||19410302',
+      ...segments,
+    ].join('\r');
+  const messages = [
+    message(1, 'IAM|1|DA|^Penicillin||Rash|A'),
+    message(2, 'IAM|1|DA|^Penicillin||Rash|A', 'DG1|1||^Penicillin-resistant pneumonia'),
+    message(3, `IAM|1|DA|^Penicillin||Rash|U${'|'.repeat(11)}I`),
+  ];
+  await chart.import(new File([messages.join('\r')], 'allergies.hl7'));
+  const { entries } = await chart.search({ text: 'penicillin', fullText: 'all' });
+  const found = entries.map(({ resource }) =>
+    resource.resourceType === 'AllergyIntolerance' ? JSON.stringify(resource) : resource.description,
+  );
+  expect(found.toSorted()).toEqual([
+    expect.stringMatching(/^ADT A60.*DG1/),
+    expect.stringContaining('"inactive"'),
+  ]);
+});
