@@ -2,11 +2,8 @@ import { expect, it } from 'vitest';
 import { buildImportOverview, compareStated, openRecords, rejectText } from '#client/clinical';
 import { pid, potassium } from '../../servers/hl7/messages.ts';
 import { withAuthorship } from '../../../../client/clinical/identity/authorship.ts';
-import {
-  OWN_WISHES,
-  speakerOf,
-  withoutFalseClaim,
-} from '../../../../client/clinical/identity/own-statement.ts';
+import { withoutFalseClaim } from '../../../../client/clinical/identity/others-wishes.ts';
+import { OWN_WISHES, speakerOf } from '../../../../client/clinical/identity/own-statement.ts';
 import { comparePeople } from '../../../../client/clinical/identity/people.ts';
 import { matchPatient } from '../../../../client/clinical/import/patient-match.ts';
 
