@@ -182,12 +182,21 @@ it('costs the same with more patients, and keeps the charts beyond its limit for
   expect(await costOfOneChange()).toBeLessThanOrEqual(before + 3);
 });
 
-it('names an imported letter without quoting its tables', async () => {
+it('quotes an imported letter, unless it begins with a table or medicines', async () => {
   const { maria, alice } = await openClinic();
-  const letter = `<ClinicalDocument xmlns="urn:hl7-org:v3"><title>Discharge letter</title>
-    <component><structuredBody><component><section><title>Medications</title><text><table><tbody>
-    <tr><td>Warfarin</td><td>5 mg</td></tr>
-    </tbody></table></text></section></component></structuredBody></component></ClinicalDocument>`;
-  await alice.chart({ patient: maria.keys.id }).import(new File([letter], 'letter.xml'));
-  expect(textsOf(await maria.news.list())).toEqual(['Discharge letter']);
+  for (const [title, heading, text] of [
+    ['First', 'Results', '<table><tbody><tr><td>Sodium</td><td>140</td></tr></tbody></table>'],
+    ['Second', 'Medications', '<list><item>Warfarin 5 mg</item></list>'],
+    ['Third', 'Plan', 'Rest for a week.'],
+  ]) {
+    const letter = `<ClinicalDocument xmlns="urn:hl7-org:v3"><title>${title}</title><component><structuredBody>
+      <component><section><title>${heading}</title><text>${text}</text></section></component>
+      </structuredBody></component></ClinicalDocument>`;
+    await alice.chart({ patient: maria.keys.id }).import(new File([letter], `${title}.xml`));
+  }
+  expect(textsOf(await maria.news.list()).toSorted()).toEqual([
+    'First',
+    'Second',
+    expect.stringMatching(/^Third.*Rest for a week/),
+  ]);
 });
