@@ -58,6 +58,8 @@ export function observationItem(
     // The vital signs profile has no notes, so they are added after validation.
     const bytes = resource === plain ? plainBytes : utf8(JSON.stringify(resource));
     const forms = [plainBytes, ...earlier.map((one) => encodeResource(made(one)))];
+    for (const one of comments.length > 0 ? earlier : [])
+      forms.push(utf8(JSON.stringify(withNotes(made(one), comments))));
     // Release 0.4.0 stored the unread cells as notes too.
     for (const stored of [all, cells].filter(({ length }) => length > 0))
       for (const one of [plain, ...earlier.filter(({ hadNotes }) => hadNotes).map(made)])

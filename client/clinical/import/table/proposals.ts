@@ -48,7 +48,6 @@ const BY_HEADING: readonly (readonly [RegExp, string])[] = [
   [/^(?:year|yr|jahr|annee|ano|anno|jaar|年)$/, 'year'],
   [/^(?:month|monat|mois|mes|mese|maand|月)$/, 'month'],
   [/^(?:tag|jour|giorno|dag|日)$/, 'day of month'],
-
   [PERSON, 'person'],
 ];
 

@@ -17,10 +17,15 @@ const BUILT_IN: Readonly<Record<number, string>> = {
 
 /** 31 December 9999. */
 const SERIAL_DATE_MAX = 2_958_465;
+/** Excel's own limit. */
+const FORMAT_LENGTH_MAX = 255;
 
 /** Literal text, colours and locales are not part of the pattern. */
 const formatOf = (code: string): CellFormat =>
-  (code.split(';')[0] ?? '').replaceAll(/"[^"]*"|\\.|_.|\*.|\[(?!h+\]|m+\]|s+\])[^\]]*\]/gi, '');
+  (code.slice(0, FORMAT_LENGTH_MAX).split(';')[0] ?? '').replaceAll(
+    /"[^"]*"|\\.|_.|\*.|\[(?!h+\]|m+\]|s+\])[^\]]*\]/gi,
+    '',
+  );
 
 /** The cell formats of a workbook, in the order of the indexes that its cells use. */
 export async function readCellFormats(parts: OfficePackage, path: string | undefined): Promise<CellFormat[]> {

@@ -105,7 +105,15 @@ it.each<[string, string, object?]>([
   ['a status that it took for a flag', 'Date,Test,Result,Status|2024-03-13,Sodium,140,F|2024-03-13,K,.5,F'],
   ['a test whose answer is a date', 'Collected: 2024-03-13|Test,Result|LMP,2024-01-05|Hb,13'],
   ['breaths that it refused', 'Date,RR,Pulse|2024-03-13,28/min,60'],
-  ['one panel under "Profile"', 'Date,Profile,Test,Result,Unit|2024-03-13,CBC,Hb,13,g/dL'],
+  [
+    'that status beside a comment',
+    'Date,Test,Result,Unit,Status,Comment,Notes,Order No|2024-03-13,Sodium,140,mmol/L,F,ok,fasting,12',
+  ],
+  [
+    'that number beside a comment',
+    'Date,Test,Result,Comment,Notes,Order No|2024-03-13,TSH,1.125,ok,fasting,12',
+    { decimalMark: '.' },
+  ],
   ['a column that it left out', 'date,weightkg,pulse|2024-03-13,70,64'],
   [
     'dates that it exchanged',
