@@ -268,17 +268,12 @@ function readLimits(rows: CodesFile['limits'], findings: Findings): LocalLimit[]
         findings.warnings.push(
           `limits[${i}]: it applies to neither pressure: use 8480-6 (systolic) or 8462-4 (diastolic)`,
         );
-      // An impossible side would switch its alert off, so it keeps the default.
-      const possible = {
-        low: isImpossible(test, { low, high: undefined }) ? undefined : low,
-        high: isImpossible(test, { low: undefined, high }) ? undefined : high,
-      };
-      if (possible.low !== low || possible.high !== high)
+      // Its unit is probably wrong, so either side could switch an alert off.
+      if (isImpossible(test, { low, high }))
         findings.warnings.push(
-          `limits[${i}]: it is not a possible limit for this test: is the unit really ${row.unit}? (that side is ignored)`,
+          `limits[${i}]: it is not a possible limit for this test: is the unit really ${row.unit}? (this entry is ignored)`,
         );
-      if (possible.low !== undefined || possible.high !== undefined)
-        found.set({ test: test.code, unit, fromYears, belowYears, ...possible }, row.loinc);
+      else found.set({ test: test.code, unit, fromYears, belowYears, low, high }, row.loinc);
     }
   }
   return [...found.keys()];

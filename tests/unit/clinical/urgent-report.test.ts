@@ -109,11 +109,14 @@ it("does not apply one result's mapped name to another that has a standard code"
   expect(screened(withLocalCodes(sent, local)).findings).toEqual([{ code: '1995-0', side: 'high' }]);
 });
 
-it('keeps the default in place of an impossible limit, and applies the other side', () => {
-  const local = localLimits({ loinc: '2000-8', unit: 'mmol/L', low: 1.9, high: 13 });
+it.each([
+  { unit: 'mmol/L', low: 1.9, high: 13 },
+  { unit: 'mg/dL', low: 1.6, high: 3.2 },
+])('keeps the defaults in place of the impossible limits %j', (limits) => {
+  const local = localLimits({ loinc: '2000-8', ...limits });
   const findingsAt = (value: number) =>
     screened(withLocalCodes(result('2000-8', [value, 'mmol/L']), local)).findings;
-  expect([findingsAt(1.85), findingsAt(4)]).toMatchObject([[{ side: 'low' }], [{ side: 'high' }]]);
+  expect([findingsAt(1.2), findingsAt(4)]).toMatchObject([[{ side: 'low' }], [{ side: 'high' }]]);
   expect(local.warnings).toEqual([expect.stringContaining('not a possible limit')]);
 });
 
