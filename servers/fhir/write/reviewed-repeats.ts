@@ -13,9 +13,11 @@ export async function findReviewedRepeats(
   // A report is listed again as the heading of a changed result.
   const hasNewResult = ({ result }: Resource): boolean =>
     objectsOf(result).some(({ reference }) => written.has(String(reference)));
+  // A file or a specimen is never listed by itself.
+  const hasNewPart = writes.some(({ resource }) => ['Binary', 'Specimen'].includes(resource.resourceType));
   const repeated = writes
     .filter(({ resource }) => INBOX_TYPES.has(resource.resourceType))
-    .filter(({ resource }) => !(isFromMessage(resource) && hasNewResult(resource)))
+    .filter(({ resource }) => !(isFromMessage(resource) ? hasNewResult(resource) : hasNewPart))
     .flatMap((write) => repeatedVersions(write).map((recordId) => ({ write, recordId })));
   if (repeated.length === 0) return new Set();
   const acknowledgements = await alerts.acknowledgements(repeated.map(({ recordId }) => recordId));
