@@ -35,6 +35,8 @@ interface Job {
   /** Resolves when the job has a preview with the latest changes, or is done. */
   previewed: Promise<void>;
   preview?: Preview;
+  /** Whether a new preview has yet to start. It will cover every change until then. */
+  isPreviewQueued?: boolean;
   readonly onPreview: (preview: Preview) => void;
 }
 
@@ -138,18 +140,26 @@ export class Indexer {
     this.#pending.set(patient, job);
   }
 
-  /** Previews a job that waits behind the reading of a whole record, which occupies the patient's cache. */
+  /**
+   * Previews a job that waits behind the reading of a whole record, which occupies the patient's cache. A preview that it
+   * has already is outdated.
+   */
   #previewQueued(patient: string): void {
     const { client, index } = this.#init;
     const job = this.#pending.get(patient);
-    if (!job || !this.#queued.has(patient) || !this.#readWhole.has(patient)) return;
+    const isWanted = job?.preview !== undefined || this.#readWhole.has(patient);
+    if (!job || !isWanted || job.isPreviewQueued || !this.#queued.has(patient)) return;
+    const isPending = (): boolean => this.#pending.get(patient) === job;
     const read = async (): Promise<Preview | undefined> => {
+      job.isPreviewQueued = false;
+      if (!isPending()) return undefined;
       const { height } = index.patients.get(patient) ?? {};
       const reading = await new ChartCache(client, fromHex(patient)).read(this.#options);
       return await previewOf({ patient, reading, account: client.keys.id }, height, this.#options);
     };
+    job.isPreviewQueued = true;
     const previewed = this.#previews.run(patient, read).then(
-      (preview) => (preview && this.#pending.get(patient) === job ? job.onPreview(preview) : job.done),
+      (preview) => (preview && isPending() ? job.onPreview(preview) : job.done),
       // The job itself reports a failure.
       () => job.done,
     );
