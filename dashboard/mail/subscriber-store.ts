@@ -51,14 +51,6 @@ export class SubscriberStore {
     this.#init = init;
   }
 
-  /** Forgets what waits to be sent, so that mail starts afresh when it is configured again. */
-  forgetProgress(): void {
-    this.#database.exec(
-      `DELETE FROM mail_height; DELETE FROM alert_patients; DELETE FROM alert_mails;
-       UPDATE mail SET urgent = 0, news = 0 WHERE urgent + news > 0`,
-    );
-  }
-
   find(person: Uint8Array): Subscriber | undefined {
     const [row] = this.#select('mail', 'person = ?', person);
     if (row === undefined) return undefined;

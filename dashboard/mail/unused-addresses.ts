@@ -17,7 +17,6 @@ export class UnusedAddresses {
   constructor(init: UnusedAddressesInit) {
     this.#init = init;
     this.#store = new SubscriberStore(init);
-    this.#store.forgetProgress();
     this.#forgetDeparted(this.#store.people());
     this.#unsubscribe = init.services.onEvent((event) => {
       if (event.kind === 'block' && !this.#store.isEmpty) this.#readBlock(event.block.height);
