@@ -10,6 +10,7 @@ import {
   isHl7Original,
   ownTraces,
   rowReadingOf,
+  servedMarkerOf,
   writeMarkerOf,
   type Resource,
   type RowTrace,
@@ -49,7 +50,9 @@ export async function markErasures(
   const markers = [
     ...versions.flatMap((version) => {
       const resource = parseRecordResource(version);
-      return (resource && (erasureMarkerOf(resource) ?? writeMarkerOf(resource, version.resource))) ?? [];
+      if (resource === undefined) return [];
+      const own = erasureMarkerOf(resource) ?? writeMarkerOf(resource, version.resource);
+      return [own, servedMarkerOf(resource)].filter((one) => one !== undefined);
     }),
     ...originals.flatMap((resource) => erasureMarkerOf(resource) ?? []),
   ];

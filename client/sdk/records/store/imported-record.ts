@@ -46,7 +46,7 @@ export function importedRecord(
     ...(origin && { origin }),
     ...(earlierForms && { earlierForms }),
     ...(originals && { originals }),
-    ...(served && { originals: [...(originals ?? []), served.marker] }),
+    ...(served && { originals: [...(originals ?? []), ...served.markers] }),
     ...(served?.record !== undefined && { versionOf: fromHex(served.record) }),
     ...(unread && { unread: resourceRecord(unread) }),
     ...(copyOf !== undefined && { copyOf: fromHex(copyOf) }),
@@ -78,7 +78,7 @@ export async function withoutNamedCopies(
   // An undo brings back only what the import itself had stored.
   const staying = isRestoring === true && except === undefined ? [] : erased;
   const gone = new Set(staying.map((id) => toHex(id)));
-  const skipped = new Set(stored.map((id) => toHex(id))).difference(lost).union(gone);
+  const skipped = new Set([...stored.map((id) => toHex(id)).filter((id) => !lost.has(id)), ...gone]);
   return records.filter(({ copyOf, versionOf }) =>
     copyOf ? !skipped.has(toHex(copyOf)) : !(versionOf && gone.has(toHex(versionOf))),
   );

@@ -5,6 +5,7 @@ import { fromHex, toHex } from '#crypto';
 import { RESTRICTED_LABEL } from '#client/clinical';
 import type { PhrClient } from '#client/sdk';
 import { registerAndApprove } from '../../sdk/support/clinic.ts';
+import { eraseEntry } from '../../sdk/support/erasure.ts';
 import { fhirPackageErrors } from '../../clinical/fhir-validators.ts';
 import { openHospital, type Hospital } from './hospital.ts';
 
@@ -145,9 +146,9 @@ it.each(['export', 'everything', 'search'])(
     const file = answer.text || JSON.stringify(answer.body);
     const people = [toHex(id)];
     for (const entry of await entries())
-      if (entry.resource.code.text.endsWith('erased')) await chart.erase(entry);
+      if (entry.resource.code.text.endsWith('erased')) await eraseEntry(hospital.network, chart, entry);
     const before = await texts();
-    expect(before).not.toContain('typed, erased');
+    expect(before).toEqual(['imported, kept', 'sent, kept', 'typed, kept']);
     await chart.import(Buffer.from(file), { people });
     // Only an export proves that a resource is unedited.
     if (route === 'search') return expect([...new Set(await texts())]).toEqual(before);
@@ -161,3 +162,53 @@ it.each(['export', 'everything', 'search'])(
     expect(await texts(other)).toHaveLength(6);
   },
 );
+
+it('restores no erased HL7 result or letter from a saved search, also after an undo', async () => {
+  const patient = await registerAndApprove(hospital.network, 'saved', 'patient', 0);
+  const { id } = patient.keys;
+  const [about, chart] = [{ reference: `Patient/${toHex(id)}` }, patient.chart()];
+  await patient.carePeriods.open({ patient: id, team: hospital.ward });
+  const own = await hospital.start();
+  onTestFinished(() => own.router.close());
+  const fullUrl = 'urn:uuid:00000000-0000-4000-8000-000000000001';
+  const letter = {
+    resourceType: 'DocumentReference',
+    id: 'saved',
+    status: 'current',
+    subject: about,
+    content: [{ attachment: { contentType: 'text/plain', url: fullUrl } }],
+  };
+  const result = (name: string) => ({
+    resourceType: 'Observation',
+    id: `hl7-${name}`,
+    status: 'final',
+    code: { text: name },
+    subject: about,
+    valueString: 'seen',
+  });
+  const file = { resourceType: 'Binary', contentType: 'text/plain', data: btoa('Dear colleague') };
+  const entry = [
+    { fullUrl, resource: file, request: { method: 'POST', url: 'Binary' } },
+    ...[letter, result('erased')].map((resource) => ({
+      resource,
+      request: { method: 'PUT', url: `${resource.resourceType}/${resource.id}` },
+    })),
+  ];
+  const sent = await own.call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
+  expect(sent.status).toBe(200);
+  const { body } = await own.get(`${about.reference}/*?_type=Observation,DocumentReference`);
+  expect(body.entry).toHaveLength(2);
+  body.entry.push({ resource: result('new') });
+  const listed = async () =>
+    (await chart.search()).entries.filter(({ resource }) => resource.resourceType !== 'Patient');
+  for (const one of await listed())
+    if (one.resource.resourceType !== 'Binary') await eraseEntry(hospital.network, chart, one);
+  const lines: string[] = [];
+  const journal = { read: () => lines, append: (more: readonly string[]) => void lines.push(...more) };
+  const options = { people: [toHex(id)], journal };
+  for (const _ of [1, 2]) {
+    await chart.import(Buffer.from(JSON.stringify(body)), options);
+    expect(await listed()).toMatchObject([{ resource: { id: 'hl7-new' } }]);
+    await chart.undoImport({ journal });
+  }
+});
