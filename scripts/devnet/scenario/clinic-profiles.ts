@@ -129,7 +129,7 @@ export const CHART_PROFILES: Readonly<Record<string, ChartProfile>> = {
       ['313165', 'sumatriptan 100 MG Oral Tablet', 'One tablet at the onset, at most two a day', 2019],
     ],
     allergies: [['387458008', 'Aspirin', 'low', 'Wheezing']],
-    laboratory: { haemoglobin: 12.6, creatinine: 0.7, potassium: 4 },
+    laboratory: { haemoglobin: 13.2, creatinine: 0.7, potassium: 4 },
   },
   'carlos-ferreira': {
     heightCm: 172,
