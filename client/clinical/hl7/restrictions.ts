@@ -135,6 +135,9 @@ function restrictsMessage(segment: Segment): boolean {
       return segment.at(12).toUpperCase() === 'Y';
     case 'PV2':
       return segment.at(22).toUpperCase() === 'Y';
+    // A French report that is hidden from health professionals.
+    case 'OBX':
+      return segment.at(3) === 'MASQUE_PS' && segment.at(5).toUpperCase() === 'Y';
     default:
       return false;
   }

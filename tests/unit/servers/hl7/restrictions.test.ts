@@ -58,6 +58,8 @@ it.each([
     'HIV Measles Serology',
   ],
   ['OBX-26', { result: { 26: 'SWTH' } }, 'HIV Serology'],
+  ['MASQUE_PS', { result: { 2: 'CE', 3: 'MASQUE_PS^HIV^MetaDMPMSS', 5: 'Y' } }, ALL],
+  ['MASQUE_PS that is not set', { result: { 2: 'CE', 3: 'MASQUE_PS^HIV^MetaDMPMSS', 5: 'N' } }, ''],
   ['MSH-8', { header: { 8: 'R' } }, ALL],
   ['MSH-26', { header: { 26: 'V' } }, ALL],
   ['PD1-12', { patient: [pid(), segment('PD1', { 12: 'Y' })] }, ALL],
