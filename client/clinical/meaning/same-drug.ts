@@ -28,7 +28,7 @@ export function isSameDrug(one: string, other: string): boolean {
   return drugKey(one) === drugKey(other);
 }
 
-/** The first distinctive word before the strength, or else all the words there. Only B vitamins differ by number. @internal */
+/** The first distinctive word before the strength, or else all the words there. Only B vitamins differ by number. */
 export function drugKey(name: string): string {
   const [head = ''] = name.toLowerCase().split(/(?<=\p{L}{4}.{0,40}) \d/u);
   const words: string[] = head.match(/\bb\d+|[\p{L}\p{M}]+/gu) ?? [];
