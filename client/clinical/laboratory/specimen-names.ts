@@ -41,7 +41,9 @@ const OTHER_FRACTION =
   /ioni[sz]|\b(?:free|frei\w*|(?:in)?dire[ck]t|(?:un)?conjugated|rbc|clearance|ratio|24 ?h\w*(?! (?:after|post))|u(?! ?[&+] ?e))\b|urine?\b|(?<!\d ?)%/i;
 
 const mentionsOtherSpecimen = (text: string): boolean =>
-  text.replace(/urinat\w*|arterial/gi, '').search(OTHER_SPECIMEN) >= 0;
+  mentionsSpecimen(text.replace(/urinat\w*|arterial/gi, ''));
+
+export const mentionsSpecimen = (text: string): boolean => text.search(OTHER_SPECIMEN) >= 0;
 
 /** Whether a remark beside a test's name makes it another test, as "urine/24h" and "free/total" do. */
 export const namesOtherTest = (remark: string): boolean =>
@@ -81,7 +83,7 @@ export function bloodTestIn(whole: string): { readonly name: string; readonly is
   for (const index of [whole.lastIndexOf(' ('), whole.indexOf(' (')]) {
     const [name, cell] = [whole.slice(0, index), whole.slice(index + 2, -1)];
     if (index < 0 || analyteByPrintedName(name, cell) === undefined) continue;
-    if (isNamedAsBloodTest(name) && cell.search(OTHER_SPECIMEN) >= 0 && !isOtherSpecimen(cell))
+    if (isNamedAsBloodTest(name) && mentionsSpecimen(cell) && !isOtherSpecimen(cell))
       return { name, isGuess: false };
     if (titlesOtherSpecimen(cell) || OTHER_SPECIMEN_CODE.test(cell) || OTHER_FRACTION.test(cell))
       return undefined;

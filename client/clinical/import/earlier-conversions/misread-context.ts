@@ -7,7 +7,7 @@
  * uncommon tests after their panel.
  */
 import { namesBlood } from '../../laboratory/analytes.ts';
-import { OTHER_SPECIMEN } from '../../laboratory/specimen-names.ts';
+import { mentionsSpecimen } from '../../laboratory/specimen-names.ts';
 import type { ParsedItem } from '../import-item.ts';
 import type { TableLayout } from '../table/layout.ts';
 import { CONTEXT_RULES, RANGE_ROLES, type ContextRules } from '../table/row-context.ts';
@@ -36,9 +36,8 @@ export const EARLIER_CONTEXT_RULES: ContextRules = {
 /** Releases 0.7.0 to 0.9.0 read a row's specimen and panel as we do, but took more glucoses for meter readings. */
 const METER_RULES: ContextRules = { ...CONTEXT_RULES, isRange: () => false, isCriticalFlag: () => false };
 
-const mayNameSpecimen = (text: string): boolean => text.search(OTHER_SPECIMEN) >= 0;
 const mayBeMisread = (cell: string): boolean =>
-  mayNameSpecimen(cell) ||
+  mentionsSpecimen(cell) ||
   cell.startsWith(LIST_CELL) ||
   CONTEXT_RULES.isCriticalFlag(cell) ||
   CONTEXT_RULES.isComparator(cell);
@@ -67,14 +66,14 @@ export class MisreadContext {
       (hasRole(layout.columns, 'status') && layout.values.some(({ date }) => date)) ||
       layout.values.some(({ isIrregular }) => isIrregular) ||
       (hasRole(layout.columns, 'unit') && hasRole(layout.columns, 'laboratory')) ||
-      mayNameSpecimen(options.part ?? '') ||
+      mentionsSpecimen(options.part ?? '') ||
       [...byText.values(), ...byRole.values()].some((same) => CONTEXT_RULES.precede(same, layout));
   }
 
   /** Returns the items of a row's values, with the forms in which they may be stored. */
   withEarlierForms(values: readonly ReadValue[], place: RowValues): ParsedItem[] {
     const { row } = place;
-    if (!this.#affectsEveryRow && !mayNameSpecimen(row.caption) && !row.cells.some(mayBeMisread))
+    if (!this.#affectsEveryRow && !mentionsSpecimen(row.caption) && !row.cells.some(mayBeMisread))
       return values.flatMap(({ items }) => items);
     const apart = place.columns.map((column) => {
       const { rest: _, ...whole } = column;

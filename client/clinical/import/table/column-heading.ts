@@ -123,9 +123,12 @@ export function parseHeadingWith(heading: string, { hasEarlierSpecimens = false 
   if (plain === undefined && outside.includes('/') && isUnit(outside))
     return { ...parsed, role: 'value', writtenUnit: outside };
   // A value column may have an unknown unit, which is kept as written.
-  const isValue = plain === 'value' && !normalizeHeading(name).split(' ').some(isPlannedWord);
+  const isValue = plain === 'value' && !hasPlannedWord(name);
   return isValue ? { ...parsed, role: 'value' } : parsed;
 }
+
+export const hasPlannedWord = (text: string): boolean =>
+  normalizeHeading(text).split(' ').some(isPlannedWord);
 
 export const fitsSign = (unit: string, sign: VitalSign): boolean =>
   convertUnit(1, knownUnit(unit) ?? unit, sign.ucum) !== undefined;

@@ -9,13 +9,6 @@ const ROW_LENGTH_MAX = 64 * 1024;
 const linesIn = (fields: readonly string[]): number =>
   fields.reduce((sum, field) => sum + (field.includes('\n') ? field.split('\n').length - 1 : 0), 1);
 
-/** The offset at which a line starts, after skipping the given number of lines. */
-function placeOf(text: string, lines: number): number {
-  let at = 0;
-  for (let i = 0; i < lines; i += 1) at = text.indexOf('\n', at) + 1;
-  return at;
-}
-
 export interface CsvDialect {
   readonly separator: string;
   /** Whether each whole row is in quotes, as when a spreadsheet opened the file with another separator and saved it. */
@@ -68,8 +61,8 @@ export class CsvRowReader {
         yield { line: this.#line + lines, fields: this.#unwrap(fields) };
         lines += spanned;
       }
-      this.#line += lines;
-      this.#text = this.#text.slice(isBroken ? placeOf(this.#text, lines) : meta.cursor);
+      if (isBroken) for (let i = 0; i < lines; i += 1) this.#skip();
+      else [this.#line, this.#text] = [this.#line + lines, this.#text.slice(meta.cursor)];
       if (!isBroken && !isLast && this.#text.length <= ROW_LENGTH_MAX) return;
       if (this.#text === '') return;
       // An unterminated quote: its line is lost, and parsing resumes at the next line.

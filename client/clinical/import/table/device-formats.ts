@@ -11,7 +11,6 @@ export type DeviceCode = 'below-range' | 'above-range' | 'error';
 
 /** Describes the table format of a device or app whose headings alone are ambiguous. */
 export interface DeviceTableFormat {
-  readonly name: string;
   /** Headings that must be present. */
   readonly headings: readonly string[];
   /** A pattern for the file name, needed if the headings could also belong to another measure. */
@@ -42,7 +41,6 @@ const DEXCOM_RANGE = { 'mg/dL': [40, 400], 'mmol/L': [2.2, 22.2] } as const;
  * 38 for a value that is too low to calculate, and shows everything below 40 as LOW (`BgReading.java`).
  */
 export const NIGHTSCOUT = {
-  name: 'Nightscout',
   range: DEXCOM_RANGE,
   codeOf(value: number, unit: string, heading: string): DeviceCode | undefined {
     if (heading !== 'sgv' || unit !== 'mg/dL') return undefined;
@@ -53,7 +51,6 @@ export const NIGHTSCOUT = {
 
 /** xDrip+'s own export has the same codes, and its maximum of 400 means HIGH. */
 const XDRIP = {
-  name: 'xDrip',
   range: DEXCOM_RANGE,
   codeOf(value: number, unit: string, heading: string): DeviceCode | undefined {
     if (heading !== 'udt cgms') return undefined;
@@ -63,57 +60,46 @@ const XDRIP = {
 
 /** Glooko aggregates sensors with different ranges, so the bound behind its out-of-range codes is unknown. */
 const GLOOKO = {
-  name: 'Glooko',
   codeOf(value: number, unit: string): DeviceCode | undefined {
     const [below, above] = unit === 'mg/dL' ? [1, 2001] : [0.1, 111.1];
     return value === below ? 'below-range' : value === above ? 'above-range' : undefined;
   },
 };
 
-const FITBIT_OXYGEN = {
-  name: 'Fitbit',
-  codeOf: (value: number): DeviceCode | undefined => (value === 50 ? 'error' : undefined),
-};
+const fitbitCode = (value: number): DeviceCode | undefined => (value === 50 ? 'error' : undefined);
 
 /**
  * The known device formats. The first match is used. To support a device with ambiguous headings, add an
  * entry.
  */
 export const DEVICE_TABLE_FORMATS: readonly DeviceTableFormat[] = [
+  // Samsung Health
   {
-    name: 'Samsung Health',
     headings: ['start time', 'time offset', 'count'],
     file: /step_count/,
     columns: { count: STEPS },
     zone: 'UTC',
   },
+  { headings: ['start time', 'time offset', 'datauuid'], units: ['kg', 'cm', 'Cel', 'mmol/L'], zone: 'UTC' },
   {
-    name: 'Samsung Health',
-    headings: ['start time', 'time offset', 'datauuid'],
-    units: ['kg', 'cm', 'Cel', 'mmol/L'],
-    zone: 'UTC',
-  },
-  {
-    name: 'Samsung Health',
     headings: ['count', 'source type', 'day time'],
     columns: { count: STEPS },
     days: { heading: 'source type', all: '-2' },
   },
+  { headings: ['step count', 'day time'], days: { heading: 'deviceuuid', all: 'VfS0qUERdZ' } },
+  // Garmin
+  { headings: ['actual', 'goal'], file: /steps/i, columns: { actual: STEPS } },
+  // Withings
+  { headings: ['date', 'value'], file: /steps/i, value: STEPS },
+  // Zepp
+  { headings: ['time', 'weight', 'fat rate', 'body water rate'], units: ['kg', 'cm'] },
+  // Dexcom Clarity
   {
-    name: 'Samsung Health',
-    headings: ['step count', 'day time'],
-    days: { heading: 'deviceuuid', all: 'VfS0qUERdZ' },
-  },
-  { name: 'Garmin', headings: ['actual', 'goal'], file: /steps/i, columns: { actual: STEPS } },
-  { name: 'Withings', headings: ['date', 'value'], file: /steps/i, value: STEPS },
-  { name: 'Zepp', headings: ['time', 'weight', 'fat rate', 'body water rate'], units: ['kg', 'cm'] },
-  {
-    name: 'Dexcom Clarity',
     headings: ['event type', 'glucose value', 'transmitter id'],
     events: { heading: 'event type', readings: ['egv', 'calibration'] },
     range: DEXCOM_RANGE,
   },
-  { name: 'Dexcom Clarity', headings: ['glukosewert', 'transmitter id'], range: DEXCOM_RANGE },
+  { headings: ['glukosewert', 'transmitter id'], range: DEXCOM_RANGE },
   { ...NIGHTSCOUT, headings: ['sgv', 'date string'], units: ['mg/dL'] },
   { ...NIGHTSCOUT, headings: ['sgv', 'direction'], units: ['mg/dL'] },
   { ...NIGHTSCOUT, headings: ['sgv'] },
@@ -121,23 +107,17 @@ export const DEVICE_TABLE_FORMATS: readonly DeviceTableFormat[] = [
   { ...GLOOKO, headings: ['cgm glukosewert'] },
   { ...GLOOKO, headings: ['glucose value', 'manual reading'] },
   { ...XDRIP, headings: ['day', 'time', 'udt cgms'], units: ['mg/dL'] },
-  // Only this meter has a column that warns about strip temperature.
-  { name: 'Accu-Chek', headings: ['temperaturwarnung'], value: GLUCOSE },
-  { name: 'Accu-Chek', headings: ['temperature warning'], value: GLUCOSE },
-  { name: 'Contour', headings: ['meal marker'], value: GLUCOSE },
+  // Only Accu-Chek has a column that warns about strip temperature.
+  { headings: ['temperaturwarnung'], value: GLUCOSE },
+  { headings: ['temperature warning'], value: GLUCOSE },
+  // Contour
+  { headings: ['meal marker'], value: GLUCOSE },
   // Fitbit's archive uses UTC for pulse and step times.
-  { name: 'Fitbit', headings: ['date time', 'bpm', 'confidence'], zone: 'UTC' },
+  { headings: ['date time', 'bpm', 'confidence'], zone: 'UTC' },
+  { headings: ['date time', 'value'], file: /steps-\d{4}.*\.json$/, value: STEPS, zone: 'UTC' },
+  { codeOf: fitbitCode, headings: ['timestamp', 'value'], file: /minute.spo2/i, value: OXYGEN_SATURATION },
+  { codeOf: fitbitCode, headings: ['timestamp', 'oxygen saturation'], file: /oxygen_saturation/ },
   {
-    name: 'Fitbit',
-    headings: ['date time', 'value'],
-    file: /steps-\d{4}.*\.json$/,
-    value: STEPS,
-    zone: 'UTC',
-  },
-  { ...FITBIT_OXYGEN, headings: ['timestamp', 'value'], file: /minute.spo2/i, value: OXYGEN_SATURATION },
-  { ...FITBIT_OXYGEN, headings: ['timestamp', 'oxygen saturation'], file: /oxygen_saturation/ },
-  {
-    name: 'Fitbit',
     headings: ['timestamp', 'temperature', 'data source'],
     file: /(?<!core_)body_temperature/,
     qualified: { sign: TEMPERATURE, qualifier: 'skin' },

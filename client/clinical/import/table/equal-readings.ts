@@ -5,20 +5,16 @@ import type { TableRow } from './table-row.ts';
  * they differ elsewhere, only the user knows whether the value was measured twice or merely written twice.
  */
 export class EqualReadings {
-  /** The places at which each reading stands, with their numbers. */
-  readonly #places = new Map<string, string | Map<string, number>>();
+  /** The number of each reading at each of its places, and how many places it has. */
+  readonly #numbers = new Map<string, number>();
+  readonly #counts = new Map<string, number>();
 
   /** @returns 0 for a reading's first place, 1 for its second, and so on */
   numberOf(reading: string, { occasion, cells }: TableRow, column: number): number {
-    const place = `${column} ${occasion} ${cells.join('\0').replace(/\0+$/, '')}`;
-    const known = this.#places.get(reading) ?? place;
-    if (known === place) {
-      this.#places.set(reading, place);
-      return 0;
-    }
-    const places = typeof known === 'string' ? new Map([[known, 0]]) : known;
-    const number = places.get(place) ?? places.size;
-    this.#places.set(reading, places.set(place, number));
+    const place = `${reading} ${column} ${occasion} ${cells.join('\0').replace(/\0+$/, '')}`;
+    const number = this.#numbers.get(place) ?? this.#counts.get(reading) ?? 0;
+    if (!this.#numbers.has(place)) this.#counts.set(reading, number + 1);
+    this.#numbers.set(place, number);
     return number;
   }
 }

@@ -8,10 +8,9 @@ import { parseFhirJson } from '../fhir/json-parser.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { statedPerson, type StatedPerson } from '../stated-person.ts';
 import { readAllBytes, type ByteSource } from '../../streams/byte-reader.ts';
-import { normalizeHeading, parseHeading } from './column-heading.ts';
+import { hasPlannedWord, parseHeading } from './column-heading.ts';
 import { hasRole, isVitalRole, namesOtherEvent } from './column-names.ts';
 import { ownerIn, saysNothing } from './json-owner.ts';
-import { isPlannedWord } from './qualifiers.ts';
 import { isUnreadable } from './first-pass.ts';
 import { readParts } from './table-parts.ts';
 import { COLUMNS_MAX, LIST_CELL, type SourceRow, type TablePart } from './table-row.ts';
@@ -57,7 +56,7 @@ function headingOf(path: readonly string[], hasOwnTime: boolean): string {
   const parents = path.slice(0, -1).filter((parent) => !saysNothing(parent));
   const { role } = parseHeading(name);
   const isOfMeasure = parents.every((parent) => isVitalRole(parseHeading(parent).role));
-  const isPlanned = parents.some((parent) => normalizeHeading(parent).split(' ').some(isPlannedWord));
+  const isPlanned = parents.some(hasPlannedWord);
   const standsAlone =
     ((role === 'time' || role === 'unit') && isOfMeasure) || (role === 'time' && !hasOwnTime && !isPlanned);
   const remarked = `${name} (${parents.join(' ')})`;

@@ -10,13 +10,6 @@ import {
 export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];
 
-export interface TimeCellOptions {
-  /** The zone for times that have none. */
-  readonly zone?: ImportTimeZone | undefined;
-  /** The order for dates in which day and month are ambiguous. */
-  readonly order?: DateOrder | undefined;
-}
-
 export interface Clock {
   readonly hour: number;
   readonly minute: number;
@@ -53,29 +46,27 @@ const CLOCK =
  * UTC offsets in minutes of unambiguous zone abbreviations: the European ones, and those of RFC 5322, 4.3,
  * except CST, which China also uses. For any other, the user is asked.
  */
-const LETTERS = new Map<string, number>(
-  Object.entries({
-    WET: 0,
-    WEST: 60,
-    CET: 60,
-    CEST: 120,
-    MEZ: 60,
-    MESZ: 120,
-    EET: 120,
-    EEST: 180,
-    EDT: -240,
-    EST: -300,
-    CDT: -300,
-    MDT: -360,
-    MST: -420,
-    PDT: -420,
-    PST: -480,
-  }),
-);
+const LETTERS: Readonly<Record<string, number>> = {
+  WET: 0,
+  WEST: 60,
+  CET: 60,
+  CEST: 120,
+  MEZ: 60,
+  MESZ: 120,
+  EET: 120,
+  EEST: 180,
+  EDT: -240,
+  EST: -300,
+  CDT: -300,
+  MDT: -360,
+  MST: -420,
+  PDT: -420,
+  PST: -480,
+};
 
 /** Parses a time zone in a heading or cell: an offset, an IANA name or an unambiguous abbreviation. */
 export const parseZoneName = (text: string): ImportTimeZone | undefined =>
-  LETTERS.get(text.trim().toUpperCase()) ?? parseTimeZone(text);
+  LETTERS[text.trim().toUpperCase()] ?? parseTimeZone(text);
 
 const plain = (text: string): string =>
   text
@@ -273,11 +264,12 @@ export interface FhirTime {
 /**
  * Converts to a FHIR dateTime with its zone, or to a date if no time of day was written.
  *
+ * @param rules the zone and the order of day and month, for a cell that does not show them
  * @param nowMs times more than a year after this are rejected
  */
 export function toFhirDateTime(
   written: TimeCell,
-  rules: TimeCellOptions,
+  rules: { readonly zone?: ImportTimeZone | undefined; readonly order?: DateOrder | undefined },
   nowMs: number,
 ): FhirTime | { readonly fault: TimeCellError } {
   if (written.epochMs !== undefined) {

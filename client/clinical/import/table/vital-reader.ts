@@ -47,8 +47,6 @@ interface HalfPressure extends ValueCell {
   readonly quantity: CellQuantity | undefined;
 }
 
-type RepeatedReading = ReadingForm & { readonly column: ValueColumn };
-
 export class VitalReader {
   readonly #table: ValueTable;
   readonly #halves = new Map<string, HalfPressure>();
@@ -60,7 +58,7 @@ export class VitalReader {
   }
 
   /** The reading in a later column, if it only repeats this cell in another unit. Earlier releases stored either or both. */
-  inOtherUnit(cell: ValueCell, other: ValueColumn): RepeatedReading | undefined {
+  inOtherUnit(cell: ValueCell, other: ValueColumn): (ReadingForm & { column: ValueColumn }) | undefined {
     const { role: sign, index, unit } = cell.column;
     if (typeof sign !== 'object' || other.role !== sign || other.index <= index || other.unit === unit)
       return undefined;

@@ -1,9 +1,6 @@
 import { formatSerialDate, type SpreadsheetEpoch } from './serial-date.ts';
 import type { OfficePackage } from './xlsx-package.ts';
 
-/** The pattern by which the number in a cell is shown, such as `dd.mm.yyyy` or `0%`. */
-export type CellFormat = string;
-
 /** Built-in formats, which have an id but no format code in the file (ECMA-376, part 1, 18.8.30). */
 const BUILT_IN: Readonly<Record<number, string>> = {
   9: '0%',
@@ -21,16 +18,16 @@ const SERIAL_DATE_MAX = 2_958_465;
 const FORMAT_LENGTH_MAX = 255;
 
 /** Literal text, colours and locales are not part of the pattern. */
-const formatOf = (code: string): CellFormat =>
+const formatOf = (code: string): string =>
   (code.slice(0, FORMAT_LENGTH_MAX).split(';')[0] ?? '').replaceAll(
     /"[^"]*"|\\.|_.|\*.|\[(?!h+\]|m+\]|s+\])[^\]]*\]/gi,
     '',
   );
 
-/** The cell formats of a workbook, in the order of the indexes that its cells use. */
-export async function readCellFormats(parts: OfficePackage, path: string | undefined): Promise<CellFormat[]> {
+/** The cell formats of a workbook, such as `dd.mm.yyyy` or `0%`, in the order of the indexes that its cells use. */
+export async function readCellFormats(parts: OfficePackage, path: string | undefined): Promise<string[]> {
   const codes = new Map<string, string>();
-  const formats: CellFormat[] = [];
+  const formats: string[] = [];
   let isOfCells = false;
   await parts.read(path, {
     open: (name, attribute) => {
@@ -47,7 +44,7 @@ export async function readCellFormats(parts: OfficePackage, path: string | undef
 }
 
 /** A cell's displayed value, in a canonical form that the table reader cannot misinterpret. */
-export function numberCellText(number: number, format: CellFormat, since: SpreadsheetEpoch): string {
+export function numberCellText(number: number, format: string, since: SpreadsheetEpoch): string {
   if (/[ydhs]|m{3}/i.test(format) && Math.abs(number) <= SERIAL_DATE_MAX)
     return formatSerialDate(number, since, /[hs]/i.test(format) || number % 1 !== 0);
   const isPercent = format.includes('%');

@@ -1,6 +1,6 @@
 /** An Excel workbook (ECMA-376, part 1, 18) as sheets of rows. It reports hidden sheets, and cells that are merged or not calculated. */
 import { RecordsError } from '../../records-error.ts';
-import { numberCellText, readCellFormats, type CellFormat } from './xlsx-cells.ts';
+import { numberCellText, readCellFormats } from './xlsx-cells.ts';
 import { OfficePackage } from './xlsx-package.ts';
 import type { SpreadsheetEpoch } from './serial-date.ts';
 import type { SourceRow, TablePart } from './table-row.ts';
@@ -31,7 +31,7 @@ interface MergedCell {
 interface WorkbookParts {
   readonly parts: OfficePackage;
   readonly texts: readonly string[];
-  readonly formats: readonly CellFormat[];
+  readonly formats: readonly string[];
   readonly daysSince: SpreadsheetEpoch;
 }
 
@@ -91,10 +91,8 @@ async function readSharedTexts(parts: OfficePackage, path: string | undefined): 
 
 /** Returns the zero-based column index of an address such as `AB12`. */
 function columnOf(address: string): number {
-  let column = 0;
-  for (const letter of address.toUpperCase().match(/[A-Z]/g) ?? [])
-    column = column * 26 + letter.charCodeAt(0) - 64;
-  return Math.max(0, column - 1);
+  const letters: string[] = address.toUpperCase().match(/[A-Z]/g) ?? ['A'];
+  return letters.reduce((column, letter) => column * 26 + letter.charCodeAt(0) - 64, 0) - 1;
 }
 
 const lineOf = (address: string): number => Number(/\d+/.exec(address)?.[0] ?? 0);
