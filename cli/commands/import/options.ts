@@ -45,7 +45,7 @@ export const IMPORT_OPTIONS = {
   '--year <year>': 'year of the first row, for dates that have none',
   '--decimal-mark <mark>': 'decimal mark of results such as 1,125: "." or ","',
   '--repeats <how>': {
-    description: 'whether equal readings of one day without times are kept apart or merged',
+    description: 'whether equal readings of one day or time are kept apart or merged',
     choices: REPEATS,
   },
   '--future <how>': { description: 'leave out the rows that are dated in the future', choices: ['skip'] },

@@ -25,7 +25,7 @@ export class MisdatedRows {
   readonly #claimed = new DigestSet();
 
   constructor(group: TimeGroup, layout: TableLayout, options: TableImportOptions) {
-    this.#reader = new RowTimeReader({ ...group, fallback: {} }, layout);
+    this.#reader = new RowTimeReader({ ...group, fallback: {} }, { ...layout, otherDates: [] });
     this.#values = new ValueReader(layout, { ...options, repeats: 'merge' }, EARLIER_CONTEXT_RULES);
   }
 

@@ -3,6 +3,7 @@ import { HEIGHT, WEIGHT } from '../../codes/vital-sign-codes.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import { rejection, type ParsedItem, type RejectCode, type RejectDetails } from '../import-item.ts';
+import { isSpelledName } from '../stated-person.ts';
 import { namesOtherEvent } from './column-names.ts';
 import { columnKeys, isMeasured, type ImportColumn } from './header-row.ts';
 import { isInertColumn, isInertLabel, nameIn, namesOwner } from './inert.ts';
@@ -10,7 +11,7 @@ import { panelColumn } from './layout.ts';
 import { parseTimeCell } from './parse-time.ts';
 import { areMost, isNumber, mayHoldPeople, namesTest, someOf } from './proposals.ts';
 import type { TableHeader } from './table-header.ts';
-import { isOwnersNamePart, tellsPeopleApart, WHO } from './table-people.ts';
+import { isOwnersNamePart, PATIENT, tellsPeopleApart, WHO } from './table-people.ts';
 import { plainText } from './table-row.ts';
 
 /** A result that its heading marks as an earlier one. It is reported and not stored. */
@@ -83,6 +84,7 @@ export class ColumnQuestions {
   readonly #pairs = new Set<string>();
   #time: ImportColumn | undefined;
   #size: ImportColumn | undefined;
+  #patient: ImportColumn | undefined;
   readonly #days = new Set<string>();
   #sharesDays = false;
 
@@ -93,6 +95,7 @@ export class ColumnQuestions {
     this.#panel = panelColumn(columns);
     this.#size = columns.find(({ role }) => role === WEIGHT || role === HEIGHT);
     this.#time = columns.find(({ role }) => role === 'time');
+    this.#patient = columns.find(({ role, words }) => role === 'person' && PATIENT.test(words));
     const kindOf = (column: ImportColumn): Watched['kind'] | undefined => {
       if (rivals.includes(column)) return 'rival';
       if (this.#panel && column.role === 'test' && column !== this.#panel) return 'component';
@@ -114,14 +117,19 @@ export class ColumnQuestions {
 
   /** Adds a row that has a value. */
   add(fields: readonly string[]): void {
-    if (this.#current.length > 0 && !this.#sharesDays) this.#noteDay(fields);
+    const cellIn = (column?: ImportColumn): string => plainText(fields[column?.index ?? -1] ?? '');
+    if (this.#current.length > 0 && !this.#sharesDays) {
+      const day = parseTimeCell(cellIn(this.#time))?.date?.join() ?? '';
+      this.#sharesDays = day === '' || this.#days.has(day);
+      this.#days.add(day);
+    }
     for (const [index, watched] of this.#current) {
       if (watched.isHarmless) continue;
-      const { cells, kind } = watched;
+      const { cells, kind, column } = watched;
       const cell = plainText(fields[index] ?? '');
       if (kind === 'component') {
         // Under "Pulse", the component "Standing" is no test.
-        const panel = plainText(fields[this.#panel?.index ?? -1] ?? '');
+        const panel = cellIn(this.#panel);
         const pair = `${panel}: ${cell}`;
         if (!this.#pairs.has(pair) && cell !== '' && namesTest(panel) && !namesTest(cell)) cells.add(pair);
         if (this.#pairs.size < CELLS_MAX) this.#pairs.add(pair);
@@ -134,8 +142,11 @@ export class ColumnQuestions {
       const [low, high] = watched.sizes.get(cell) ?? [size, size];
       if (size > 0 && cell !== '' && watched.sizes.size <= GROUPS_MAX)
         watched.sizes.set(cell, [Math.min(low, size), Math.max(high, size)]);
-      // A number that never recurs only identifies its row.
-      if (!watched.hasLabel && isNew !== /\d/.test(cell)) watched.hasLabel = !isUnderstood(cell);
+      // A number that never recurs only identifies its row. An id beside the patient's name is a test's or a visit's.
+      if (!watched.hasLabel && isNew !== /\d/.test(cell))
+        watched.hasLabel =
+          !isUnderstood(cell) &&
+          !(column.words.endsWith(' id') && /^\d+$/.test(cell) && isSpelledName(cellIn(this.#patient)));
       if (isNew && cells.size < CELLS_MAX)
         watched.hasName ||=
           !isUnderstood(cell) &&
@@ -143,12 +154,6 @@ export class ColumnQuestions {
           (/^\p{Ll}+$/u.test(cell) || !/^\p{Ll}/u.test(cell));
       if (cells.size < CELLS_MAX) cells.add(cell);
     }
-  }
-
-  #noteDay(fields: readonly string[]): void {
-    const day = parseTimeCell(plainText(fields[this.#time?.index ?? -1] ?? ''))?.date?.join() ?? '';
-    this.#sharesDays = day === '' || this.#days.has(day);
-    this.#days.add(day);
   }
 
   get questions(): ParsedItem[] {

@@ -1,7 +1,7 @@
 import type { TableRow } from './table-row.ts';
 
 /**
- * Tells apart the equal readings of one day in a file without times. Two rows that agree in every cell are a repeat. If
+ * Tells apart the equal readings of one day or time. Two rows that agree in every cell are a repeat. If
  * they differ elsewhere, only the user knows whether the value was measured twice or merely written twice.
  */
 export class EqualReadings {

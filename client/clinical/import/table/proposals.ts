@@ -16,6 +16,7 @@ import {
   type ImportColumn,
   type TableHints,
 } from './header-row.ts';
+import { isUsualResult } from './laboratory-result.ts';
 import { parseTimeCell } from './parse-time.ts';
 import { sampleCells, type SampleRows } from './time-columns.ts';
 import type { TableHeader } from './table-header.ts';
@@ -78,6 +79,10 @@ function evidentMeaning(
   const lacks = (role: string): boolean => !columns.some((one) => one.role === role);
   const headed = BY_HEADING.find(([pattern]) => pattern.test(column.words))?.[1];
   if (headed !== undefined) return headed;
+  const [, test = '', amount, volume] = /^(.+)_(\w+)_([dm]?l)$/i.exec(column.text) ?? [];
+  const [name, unit] = [test.replaceAll('_', ' '), `${amount}/${volume?.replace(/l$/, 'L')}`];
+  if (test && !column.qualified && isUsualResult(name, unit) && areMost(cells, isNumber))
+    return `test: ${name} (${unit})`;
   if (column.role === 'pressure') return 'respiratory rate';
   if (areMost(cells, (cell) => /^\d{2,3} ?\/ ?\d{2,3}$/.test(cell) && Number.parseInt(cell) > 60))
     return 'blood pressure';

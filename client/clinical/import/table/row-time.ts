@@ -31,6 +31,7 @@ interface CurrentDay {
   readonly day: TimeCell;
   /** Whether the day is in a row of its own above its readings, or in the title or file name. */
   readonly isHeading: boolean;
+  readonly row?: TableRow;
   /** The last time of day seen on this day, in minutes. */
   minutes?: number | undefined;
 }
@@ -103,7 +104,8 @@ export class RowTimeReader {
     if (first === undefined) return undefined;
     if (first.epochMs !== undefined) return first;
     const { clock: ownClock, zone: _, ...day } = first;
-    if (first.date !== undefined) this.#current = { day, isHeading: !hasValue && ownClock === undefined };
+    if (first.date !== undefined) this.#current = { day, row, isHeading: !hasValue && !ownClock };
+    else if (this.#showsOtherDay(row)) this.#current = undefined;
     if (second === undefined) return undefined;
     const { clock: said, zone } = clock === undefined ? first : second;
     const half = (meridiem && parseMeridiem(row.peek(meridiem))) ?? (clock ?? date)?.meridiem;
@@ -114,6 +116,15 @@ export class RowTimeReader {
     if (first.date === undefined && !(hasValue && this.#continues(current, minutes, row))) return undefined;
     current.minutes = minutes ?? current.minutes;
     return { ...current.day, ...(exact && { clock: exact }), ...(zone === undefined ? {} : { zone }) };
+  }
+
+  /** Whether another date of a row, such as its result's, differs from that of the row which gave the current day. */
+  #showsOtherDay(row: TableRow): boolean {
+    const { day, row: above, isHeading } = this.#current ?? {};
+    return (above ? this.#layout.otherDates : []).some((column) => {
+      const [own, earlier] = [row, above].map((one) => parseTimeCell(one?.peek(column) ?? '')?.date?.join());
+      return own && own !== day?.date?.join() && (earlier ? own !== earlier : !isHeading);
+    });
   }
 
   /** Whether a row without a date belongs to the day above. An earlier time of day may mean the next day. */

@@ -60,11 +60,14 @@ export class VitalReader {
   /** The reading in a later column, if it only repeats this cell in another unit. Earlier releases stored either or both. */
   inOtherUnit(cell: ValueCell, other: ValueColumn): (ReadingForm & { column: ValueColumn }) | undefined {
     const { role: sign, index, unit } = cell.column;
-    if (typeof sign !== 'object' || other.role !== sign || other.index <= index || other.unit === unit)
-      return undefined;
-    const [first, second] = [cell.column, other].map((one) => {
-      const written = this.#written(cell.row.copy(), one, sign);
-      return written && { unit: one.unit ?? '', ...written };
+    if (typeof sign !== 'object' || other.role !== sign || other.index <= index) return undefined;
+    const cells = [cell.column, other].map((column) => ({ ...cell, column, row: cell.row.copy() }));
+    const units = cells.map((one) => one.column.unit ?? this.#unitOf(one, sign));
+    const isAlike = units[0] === units[1];
+    if (isAlike && other.unit === unit) return undefined;
+    const [first, second] = cells.map(({ row, column }, i) => {
+      const written = this.#written(row, column, sign);
+      return written && { unit: (isAlike ? column.unit : units[i]) ?? '', ...written };
     });
     if (!first || !second || other.rest || !isSameReading(first, second, sign)) return undefined;
     return { ...readingOf({ ...cell, column: other }, sign, second), hadNotes: true, column: other };
@@ -102,7 +105,7 @@ export class VitalReader {
     yield this.#vitalItem(cell, readingOf(cell, sign, quantity), column.text, quantity, earlier);
   }
 
-  /** Makes the record of a vital sign. An equal one of the same day gets a number in its key, if the user keeps it. */
+  /** Makes the record of a vital sign. An equal one of the same day or minute gets a number in its key, if the user keeps it. */
   #vitalItem(
     cell: ValueCell,
     { key, make }: ReadingForm,
@@ -113,7 +116,9 @@ export class VitalReader {
     const { row, column, effective } = cell;
     const { repeats, equalReadings, surveying } = this.#table.options;
     const mayRepeat =
-      repeats !== 'merge' && !effective.includes('T') && !DAILY.some((one) => one === column.role);
+      repeats !== 'merge' &&
+      (!effective.includes('T') || this.#table.layout.hasPressure) &&
+      !DAILY.some((one) => one === column.role);
     const number = (mayRepeat && equalReadings?.numberOf(key, row, column.index)) || 0;
     if (number > 0 && repeats === undefined) {
       const samples = [`${effective} ${heading} ${row.peek(column)}`];
@@ -151,12 +156,11 @@ export class VitalReader {
    */
   *#quantity(cell: ValueCell, sign: VitalSign): Generator<ParsedItem, CellQuantity | undefined> {
     const { row, column } = cell;
-    const { format, line } = this.#table.layout;
+    const { format } = this.#table.layout;
     this.#table.hasKnown = true;
     const text = row.take(column);
     const written = this.#written(row, column, sign);
     const unit = this.#understood(written?.unit ?? this.#unitOf(cell, sign), column, sign);
-    const choices = commonUnits(sign);
     const code = written ? format?.codeOf?.(written.value, unit ?? '', column.words) : deviceWord(text);
     if (code === 'error') yield reject(cell, 'device-error');
     else if (unit === null) yield reject(cell, 'ambiguous');
@@ -170,15 +174,24 @@ export class VitalReader {
       if (sign === GLUCOSE) yield this.#table.result(cell, result, this.#table.rowContext(cell).notes);
       else yield reject(cell, 'not-a-number');
     } else if (written === undefined) yield reject(cell, 'bad-value');
-    else if (unit !== undefined) return { ...written, unit };
-    else if (choices.length === 1) return written;
-    else this.#table.warnings.add('unit-missing', line, { column: column.text, choices });
+    else if (!this.#asksUnit(unit, column, sign)) return unit === undefined ? written : { ...written, unit };
     return undefined;
+  }
+
+  /** Asks for a unit that is missing or unknown. An odd word is only reported if the answer might be about the other cells. */
+  #asksUnit(unit: string | undefined, column: ValueColumn, sign: VitalSign): boolean {
+    const { warnings, layout } = this.#table;
+    const choices = commonUnits(sign);
+    const own = column.unit ?? (choices.length > 1 ? column.assumedUnit : undefined) ?? unit;
+    const isOpen = unit ? unit === own && isUnknownUnit(unit, column, sign) : choices.length > 1;
+    const about = { column: column.text, choices, ...(unit && { samples: [unit] }) };
+    if (isOpen) warnings.add('unit-missing', layout.line, about);
+    return isOpen;
   }
 
   /** Replaces a word that is no known unit with the unit that the user gave. A known unit is never overruled. */
   #understood(unit: Unit, column: ValueColumn, sign: VitalSign): Unit {
-    if (!unit || fitsSign(unit, sign) || parseLabUnit(unit) || !/^[\p{L}°][^\s\d]*$/u.test(unit)) return unit;
+    if (!unit || !isUnknownUnit(unit, column, sign)) return unit;
     const plain = knownUnit(unit.replace(/\(s\)$|[?*!]+$/i, ''));
     return plain ?? givenUnit(column, sign, this.#table.options) ?? unit;
   }
@@ -240,6 +253,7 @@ export class VitalReader {
     if (unit === null) return yield reject(cell, 'ambiguous');
     if (upper === undefined)
       return yield reject(cell, deviceWord(text) === 'error' ? 'device-error' : 'bad-value');
+    if (this.#asksUnit(unit, cell.column, SYSTOLIC)) return;
     const inUnit = (digits = ''): CellQuantity => ({ value: Number(digits), ...(unit && { unit }) });
     yield this.#pressure(cell, inUnit(upper), inUnit(lower), cell.column.text);
   }
@@ -257,6 +271,13 @@ export class VitalReader {
     this.#halves.clear();
   }
 }
+
+/** Whether the user's answer may replace a heading's unit, or a word in a cell. */
+const isUnknownUnit = (unit: string, column: ValueColumn, sign: VitalSign): boolean =>
+  !fitsSign(unit, sign) &&
+  !knownUnit(unit) &&
+  !parseLabUnit(unit) &&
+  (unit === column.unit || /^[\p{L}°][^\s\d]*$/u.test(unit));
 
 /** Whether two plausible quantities differ by no more than rounding does. */
 function isSameReading(first: CellQuantity, second: CellQuantity, sign: VitalSign): boolean {

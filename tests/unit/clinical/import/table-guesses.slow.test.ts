@@ -489,3 +489,87 @@ it('asks about a table without headings if an archive has no other data', async 
   expect(await read(['a.csv'], { '#1': 'time', '#2': 'heart rate' })).toEqual(['61', `62 ${NEXT}`]);
   expect(await read(['a.csv', 'b.csv'])).toEqual([]);
 });
+
+const RESULTED = `Result date,Collected,Test,Value|${DAY},${DAY},Sodium,140`;
+const CUFF = `Date,Sys,Dia,Pulse|${DAY} 07:49,144,88,61|${DAY} 07:49,142,81,61`;
+const AT = `${DAY}T07:49:00Z`;
+const NUMBERED = `Date,Test,Value,test_id|${DAY},Sodium,140,1|${DAY},Urea,4,1|${DAY},Ferritin,30,2`;
+const withColumn = (table: string, heading: string, cell: string): string =>
+  `${heading},${table.replaceAll('|', `|${cell},`)}`;
+
+it.each<[string, string, string[], object?]>([
+  ['an empty date beside the same result date', `${RESULTED}|${DAY},,Urea,4`, ['140', '4']],
+  [
+    'an empty date beside another result date',
+    `${RESULTED}|${NEXT},,Urea,4|,,Ferritin,30`,
+    ['140', 'bad-time', 'bad-time'],
+  ],
+  [
+    'an empty date beside another date in an unread column',
+    `Date,Test,Value,Issued|${DAY},Sodium,140,${DAY}|,Urea,4,${NEXT}`,
+    ['140', 'bad-time'],
+  ],
+  [
+    'an empty date beside the dates of a second table',
+    `Date,Time,Pulse,Date,Weight (kg)|${DAY},07:00,60,,|,07:49,61,${NEXT},80`,
+    [`60 ${DAY}T07:00:00Z`, `61 ${AT}`, `80 ${NEXT}`],
+  ],
+  [
+    'one reading in two units, of which the user gave one',
+    `Date,weight,weight (lb)|${DAY},80,176.4`,
+    ['80'],
+    { units: [{ measure: 'weight', unit: 'kg' }] },
+  ],
+  [
+    'two readings in one unit, which the user gave for one',
+    `Date,weight,evening weight (kg)|${DAY},80,80.1`,
+    ['80', '80.1'],
+    { units: [{ measure: 'weight', unit: 'kg' }] },
+  ],
+  ['equal pulses of one minute', CUFF, ['repeat-unclear?']],
+  [
+    'such pulses far down',
+    CUFF.replace('|', '|2024-01-01,120,80,60'.repeat(2_001) + '|'),
+    ['repeat-unclear?'],
+  ],
+  [
+    'such pulses that the user keeps',
+    CUFF,
+    ['144/88', '61', '142/81', '61'].map((value) => `${value} ${AT}`),
+    { repeats: 'keep' },
+  ],
+  ['an unknown unit', `Datum,Puls (slag/min)|${DAY},68`, ['unit-missing?']],
+  ['an unknown unit of both pressures', `Date,BP (mm/kvs)|${DAY},120/80`, ['unit-missing?']],
+  [
+    'an unknown unit that the user gave',
+    `Datum,Puls (slag/min)|${DAY},68`,
+    ['68'],
+    { units: [{ unit: '/min' }] },
+  ],
+  ['an odd word under a known unit', `Date,Weight (kg)|${DAY},180 pfunt`, ['unit-unknown']],
+  ['a test that is joined to its unit', `date,weight_kg,crp_mg_l|${DAY},80,3`, ['test: crp (mg/L)?']],
+  ['other headings of that form', `date,weight_kg,water_ml,target_mg_dl|${DAY},80,250,100`, ['80']],
+  [
+    'a column that is named with its unit',
+    `date,actual|${DAY},81`,
+    ['81'],
+    { columns: { actual: 'weight (kg)' } },
+  ],
+  [
+    'a unit against its heading',
+    `date,actual (kg)|${DAY},81`,
+    ['81'],
+    { columns: { actual: 'weight (lb)' } },
+  ],
+  ['a preamble without colons', `Gender;Male|End;${NEXT}|Category|Date;Pulse|${DAY};60`, ['60']],
+  ['ids beside the name of the patient', withColumn(NUMBERED, 'Patient', 'Ida Ek'), ['140', '4', '30']],
+  ['ids beside the name of an account', withColumn(NUMBERED, 'User', 'Ida Ek'), ['column-unclear?']],
+])('reads or asks about %s', async (_, table, expected, answers) => {
+  const form = new ImportForm();
+  const items = await Array.fromAsync(parse(table, { form, ...answers })).catch(() => []);
+  const asked = form.questions.map(({ code, proposed }) => `${code === 'column-unknown' ? proposed : code}?`);
+  const read = items
+    .filter(({ code }) => !/^column-|^unit-missing$/.test(code))
+    .map(({ resource, code }) => (resource ? show(resource) : code));
+  expect([...read, ...asked]).toEqual(expected);
+});

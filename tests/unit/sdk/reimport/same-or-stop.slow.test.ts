@@ -102,6 +102,17 @@ it.each<[string, string, object?]>([
   ],
   ['a number that it stored as words', 'Date,Test,Result|2024-03-13,TSH,1.125', { decimalMark: '.' }],
   ['equal readings that it merged', 'Date,Morning pulse,Evening pulse|2024-03-13,64,64', { repeats: 'keep' }],
+  [
+    'equal pulses of one minute that it merged',
+    'Date,Sys,Dia,Pulse|2024-03-13 07:49,144,88,61|2024-03-13 07:49,142,81,61',
+    { repeats: 'keep' },
+  ],
+  [
+    'a column without a unit beside the same readings in another',
+    'Date,glucose,glucose (mmol/L)|2024-03-13 08:00,90,5.0',
+    { units: [{ measure: 'glucose', unit: 'mg/dL' }] },
+  ],
+  ['a weight that it stored in both units', 'Date,Weight,Unit,Weight (lb)|2024-03-13,80,kg,176.4'],
   ['a status that it took for a flag', 'Date,Test,Result,Status|2024-03-13,Sodium,140,F|2024-03-13,K,.5,F'],
   ['a test whose answer is a date', 'Collected: 2024-03-13|Test,Result|LMP,2024-01-05|Hb,13'],
   ['breaths that it refused', 'Date,RR,Pulse|2024-03-13,28/min,60'],
