@@ -10,7 +10,11 @@ export class EqualReadings {
   readonly #counts = new Map<string, number>();
 
   /** @returns 0 for a reading's first place, 1 for its second, and so on */
-  numberOf(reading: string, { occasion, cells }: TableRow, column: number): number {
+  numberOf(
+    reading: string,
+    { occasion, cells }: Pick<TableRow, 'occasion' | 'cells'>,
+    column: number,
+  ): number {
     const place = `${reading} ${column} ${occasion} ${cells.join('\0').replace(/\0+$/, '')}`;
     const number = this.#numbers.get(place) ?? this.#counts.get(reading) ?? 0;
     if (!this.#numbers.has(place)) this.#counts.set(reading, number + 1);

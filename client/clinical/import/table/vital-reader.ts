@@ -115,11 +115,13 @@ export class VitalReader {
   ): ParsedItem {
     const { row, column, effective } = cell;
     const { repeats, equalReadings, surveying } = this.#table.options;
+    const { hasPressure, values } = this.#table.layout;
+    const isTimed = effective.includes('T');
     const mayRepeat =
-      repeats !== 'merge' &&
-      (!effective.includes('T') || this.#table.layout.hasPressure) &&
-      !DAILY.some((one) => one === column.role);
-    const number = (mayRepeat && equalReadings?.numberOf(key, row, column.index)) || 0;
+      repeats !== 'merge' && (!isTimed || hasPressure) && !DAILY.some((one) => one === column.role);
+    // At one time, only another value shows a second measurement.
+    const place = mayRepeat && isTimed ? { occasion: '', cells: values.map((one) => row.peek(one)) } : row;
+    const number = (mayRepeat && equalReadings?.numberOf(key, place, column.index)) || 0;
     if (number > 0 && repeats === undefined) {
       const samples = [`${effective} ${heading} ${row.peek(column)}`];
       this.#table.warnings.add('repeat-unclear', row.line, { column: heading, samples, proposed: 'keep' });
