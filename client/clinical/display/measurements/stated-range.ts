@@ -7,7 +7,11 @@ import { isEmptyPhrase, joinPhrases, type Phrase } from '../../wording/phrase.ts
 export function halfReadRange({ referenceRange }: JsonObject): string | undefined {
   const [{ low, high, text } = {}, other] = objectsOf(referenceRange);
   const isHalf = other === undefined && (low === undefined) !== (high === undefined);
-  return isHalf && /\d\s*(?:[-–—~]|to|bis|à)\s*[-+.]?\d/.test(textOf(text) ?? '') ? textOf(text) : undefined;
+  const [, from] =
+    /([\d.,]*\d)\s*(?:[-–—~]|to|bis|à)\s*[-+.]?\d/.exec(textOf(text)?.slice(0, 200) ?? '') ?? [];
+  // A range from zero is open below.
+  const isOpen = from === undefined || (low === undefined && Number(from) === 0);
+  return isHalf && !isOpen ? textOf(text) : undefined;
 }
 
 /**
