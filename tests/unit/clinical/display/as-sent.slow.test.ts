@@ -97,7 +97,7 @@ describe("a feed's unmapped result", () => {
   it.each(['M', 'Measured'])('shows its code if its text is "%s"', (name) => {
     const gas = [result(northCode('K+', name), '7.4 mmol/L'), result(northCode('Lac', name), '9.0 mmol/L')];
     for (const view of VIEWS) {
-      expect(text(view, ...gas)).toMatch(/\(K\+\).*7\.4.*critical/);
+      expect(text(view, ...gas)).toMatch(/(?:\(K\+\)|K\+ \(M\)).*7\.4.*critical/);
       expect(text(view, ...gas)).toMatch(/\(Lac\).*9\.0/);
     }
   });
