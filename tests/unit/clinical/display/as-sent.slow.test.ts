@@ -98,7 +98,7 @@ describe("a feed's unmapped result", () => {
     const gas = [result(northCode('K+', name), '7.4 mmol/L'), result(northCode('Lac', name), '9.0 mmol/L')];
     for (const view of VIEWS) {
       expect(text(view, ...gas)).toMatch(/(?:\(K\+\)|K\+ \(M\)).*7\.4.*critical/);
-      expect(text(view, ...gas)).toMatch(/\(Lac\).*9\.0/);
+      expect(text(view, ...gas)).toMatch(/(?:\(Lac\)|Lac \(M\)).*9\.0/);
     }
   });
 
