@@ -13,6 +13,12 @@ export const LOCAL_CODES_BYTES_MAX = 2 * 1024 * 1024;
 const ADULT_YEARS = 18;
 /** Maximum limits per test. It is small because every result stores the limits of its test. */
 const LIMITS_PER_TEST_MAX = 8;
+/** The factor by which a limit may be looser than its default before its unit is checked. */
+const LOOSENESS_MAX = 1.5;
+/** Another unit is suspected if it leaves less than this share of an entry's distance from the defaults. */
+const BETTER_FIT = 0.35;
+/** Its limits depend on the hours since the dose, so laboratories differ as much as its units do. */
+const PARACETAMOL = '3298-7';
 
 /** Thrown for an invalid local codes file. Each problem includes its location in the file. */
 export class LocalCodesError extends CodedError<'local-codes-invalid'> {
@@ -269,10 +275,10 @@ function readLimits(rows: CodesFile['limits'], findings: Findings): LocalLimit[]
           `limits[${i}]: it applies to neither pressure: use 8480-6 (systolic) or 8462-4 (diastolic)`,
         );
       // Its unit is probably wrong, so either side could switch an alert off.
-      if (isImpossible(test, { low, high }))
-        findings.warnings.push(
-          `limits[${i}]: it is not a possible limit for this test: is the unit really ${row.unit}? (this entry is ignored)`,
-        );
+      const doubt = isImpossible(test, { low, high })
+        ? `it is not a possible limit for this test: is the unit really ${row.unit}?`
+        : doubtAboutUnit(test, row);
+      if (doubt) findings.warnings.push(`limits[${i}]: ${doubt} (this entry is ignored)`);
       else found.set({ test: test.code, unit, fromYears, belowYears, low, high }, row.loinc);
     }
   }
@@ -291,6 +297,31 @@ function isImpossible({ code, sign }: Test, { low, high }: Pick<LocalLimit, 'low
   const isOutside = [low, high].some((limit) => typeof limit === 'number' && (limit < min || limit > max));
   const isCrossed = (low ?? -Infinity) >= highest || (high ?? Infinity) <= lowest;
   return (sign !== undefined || bands.length > 0) && (isOutside || isCrossed);
+}
+
+/**
+ * Catches a mix-up of units that are close, such as magnesium's mg/dL and mmol/L: a limit that drops many of the default's
+ * alerts, in an entry that fits the defaults far better in another unit. A limit that is too strict only adds alerts.
+ */
+function doubtAboutUnit(test: Test, row: CodesFile['limits'][number]): string | undefined {
+  const measure = urgentMeasureOf(test.code);
+  if (measure === undefined || measure.code === PARACETAMOL) return undefined;
+  const [, ...defaults] = measure.bands.find(([yearsMax]) => (row.belowAge ?? Infinity) <= yearsMax) ?? [];
+  /** The logarithm of the factor by which each side is looser than its default. */
+  const loosenessIn = (unit: string): number[] =>
+    [row.low, row.high].flatMap((limit, side) => {
+      const [value, usual] = [limit && convertValue(limit, unit, measure.ucum, test), defaults[side]];
+      return value && usual ? Math.log(side === 0 ? usual / value : value / usual) : [];
+    });
+  const misfitIn = (unit: string): number => loosenessIn(unit).reduce((sum, one) => sum + Math.abs(one), 0);
+  if (!loosenessIn(row.unit).some((one) => one > Math.log(LOOSENESS_MAX))) return undefined;
+  const meant = Object.keys(test.analyte?.units ?? {}).find(
+    (unit) => misfitIn(unit) < BETTER_FIT * misfitIn(row.unit),
+  );
+  return (
+    meant &&
+    `it looks like a limit in ${meant}: is the unit really ${row.unit}? If so, convert it to ${meant}`
+  );
 }
 
 /** Catches unit mistakes: a haemoglobin limit of 7 g/L was meant as g/dL, and would suppress every alert. */

@@ -120,6 +120,67 @@ it.each([
   expect(local.warnings).toEqual([expect.stringContaining('not a possible limit')]);
 });
 
+it.each([
+  ['19123-9', { unit: 'mg/dL', low: 0.5, high: 2 }, [0.3, 'mmol/L']],
+  ['19123-9', { unit: 'mg/dL', low: 0.4 }, [0.3, 'mmol/L']],
+  ['19123-9', { unit: 'mg/dL', low: 0.5 }, [0.3, 'mmol/L']],
+  ['2601-3', { unit: 'mEq/L', low: 0.4 }, [0.3, 'mmol/L']],
+  ['2601-3', { unit: 'mmol/L', low: 1, high: 4 }, [3, 'mmol/L']],
+  ['17861-6', { unit: 'mg/dL', low: 1.75 }, [1.2, 'mmol/L']],
+  ['17864-0', { unit: 'mg/dL', low: 0.8 }, [0.6, 'mmol/L']],
+  ['2777-1', { unit: 'mg/dL', low: 0.32 }, [0.2, 'mmol/L']],
+  ['718-7', { unit: 'g/dL', low: 4.3 }, [55, 'g/L']],
+  ['718-7', { unit: 'mmol/L', low: 7, high: 20 }, [230, 'g/L']],
+  ['3094-0', { unit: 'mmol/L', high: 100 }, [60, 'mmol/L']],
+  ['2703-7', { unit: 'mm[Hg]', low: 8 }, [35, 'mm[Hg]']],
+  ['3968-5', { unit: 'mg/L', high: 100 }, [50, 'mg/L']],
+  ['3432-2', { unit: 'mg/L', high: 63 }, [30, 'mg/L']],
+  ['4049-3', { unit: 'mg/L', high: 110 }, [50, 'mg/L']],
+] as const)('still alerts if the limits of %s were meant in another unit: %j', (loinc, limits, value) => {
+  const local = localLimits({ loinc, ...limits });
+  expect(screened(withLocalCodes(result(loinc, [...value]), local)).findings).toHaveLength(1);
+  expect(local.warnings).toEqual([expect.stringContaining(`is the unit really ${limits.unit}`)]);
+});
+
+// The spread of laboratories’ critical limits, with those for obstetrics and dialysis. It is model-labelled.
+it.each([
+  ['19123-9', 'mg/dL', [0.7, 0.9, 1, 1.2, 1.5], [3, 3.5, 4, 4.7, 5, 6, 7, 8, 9]],
+  ['2601-3', 'mmol/L', [0.3, 0.4, 0.5, 0.6, 0.7], [1.2, 1.5, 2, 2.5, 3, 3.5, 3.7]],
+  ['2601-3', 'mEq/L', [0.7, 0.8, 1, 1.2], [3, 4, 5, 6, 7, 8]],
+  ['17861-6', 'mg/dL', [5, 6, 6.5, 7, 7.5], [11.5, 12, 13, 14, 15]],
+  ['2000-8', 'mmol/L', [1.25, 1.5, 1.65, 1.8, 2], [2.9, 3, 3.25, 3.5]],
+  ['17864-0', 'mg/dL', [2, 3, 3.5], [6, 6.5, 7]],
+  ['1995-0', 'mmol/L', [0.5, 0.75, 0.8, 0.9], [1.5, 1.6, 1.75]],
+  ['2777-1', 'mg/dL', [0.7, 1, 1.2, 1.5, 2], [8, 9, 10]],
+  ['14879-1', 'mmol/L', [0.25, 0.3, 0.4, 0.5, 0.65], [2.5, 2.9, 3.5]],
+  ['718-7', 'g/dL', [5, 6, 6.5, 7, 8, 10], [18, 19, 20, 22.5, 25]],
+  ['718-7', 'g/L', [40, 50, 60, 70, 80], [190, 200, 230]],
+  ['718-7', 'mmol/L', [3, 3.5, 4, 4.5, 5, 6], [12, 12.5, 14, 15]],
+  ['3094-0', 'mg/dL', [], [50, 80, 100, 150]],
+  ['22664-7', 'mmol/L', [], [20, 30, 35, 40, 50]],
+  ['2703-7', 'mm[Hg]', [30, 40, 45, 55, 60], []],
+  ['2703-7', 'kPa', [4, 5.3, 6, 8], []],
+  ['2524-7', 'mmol/L', [], [2, 4, 5, 10]],
+  ['10535-3', 'ng/mL', [], [2, 2.5, 3, 4]],
+  ['10535-3', 'nmol/L', [], [2.5, 3, 4, 5]],
+  ['3968-5', 'mg/L', [], [20, 30, 40]],
+  ['3432-2', 'mg/L', [], [12, 15, 20, 25]],
+  ['4049-3', 'mg/L', [], [20, 30, 40]],
+  ['3298-7', 'mg/L', [], [30, 100, 150, 200, 250]],
+  ['4024-6', 'mg/L', [], [300, 400, 500, 700]],
+])('accepts the usual limits of %s in %s', (loinc, unit, lows: number[], highs: number[]) => {
+  const entries = [undefined, ...lows].flatMap((low) => [undefined, ...highs].map((high) => ({ low, high })));
+  const doubted = entries.slice(1).filter((one) => localLimits({ loinc, unit, ...one }).warnings?.length);
+  expect(doubted).toEqual([]);
+});
+
+it('accepts an unusual limit in the unit that its warning offers', () => {
+  expect(localLimits({ loinc: '2601-3', unit: 'mmol/L', high: 4 }).warnings?.[0]).toContain(
+    'convert it to mg/dL',
+  );
+  expect(localLimits({ loinc: '2601-3', unit: 'mg/dL', high: 9.7 }).warnings).toEqual([]);
+});
+
 it('warns that a limit on the blood pressure panel applies to neither pressure', () => {
   expect(localLimits({ loinc: '85354-9', unit: 'mm[Hg]', high: 160 }).warnings).toEqual([
     expect.stringContaining('8480-6'),
