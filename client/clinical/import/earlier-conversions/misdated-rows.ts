@@ -25,7 +25,8 @@ export class MisdatedRows {
   readonly #claimed = new DigestSet();
 
   constructor(group: TimeGroup, layout: TableLayout, options: TableImportOptions) {
-    this.#reader = new RowTimeReader({ ...group, fallback: {} }, { ...layout, otherDates: [] });
+    const earlier = { ...layout, otherDates: [], isNoonMidnight: true };
+    this.#reader = new RowTimeReader({ ...group, fallback: {} }, earlier);
     this.#values = new ValueReader(layout, { ...options, repeats: 'merge' }, EARLIER_CONTEXT_RULES);
   }
 

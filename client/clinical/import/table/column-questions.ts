@@ -5,12 +5,11 @@ import { isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-
 import { rejection, type ParsedItem, type RejectCode, type RejectDetails } from '../import-item.ts';
 import { isSpelledName } from '../stated-person.ts';
 import { namesOtherEvent } from './column-names.ts';
-import { columnKeys, isMeasured, type ImportColumn } from './header-row.ts';
+import { columnKeys, isMeasured, type ImportColumn, type TableHeader } from './header-row.ts';
 import { isInertColumn, isInertLabel, nameIn, namesOwner } from './inert.ts';
 import { panelColumn } from './layout.ts';
 import { parseTimeCell } from './parse-time.ts';
 import { areMost, isNumber, mayHoldPeople, namesTest, someOf } from './proposals.ts';
-import type { TableHeader } from './table-header.ts';
 import { isOwnersNamePart, PATIENT, tellsPeopleApart, WHO } from './table-people.ts';
 import { plainText } from './table-row.ts';
 

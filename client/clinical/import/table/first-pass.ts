@@ -10,7 +10,7 @@ import { isNumber } from './proposals.ts';
 import type { TableImportOptions } from './table-options.ts';
 import { TablePeople } from './table-people.ts';
 import { TableReader } from './table-reader.ts';
-import type { SourceRow, TablePart } from './table-row.ts';
+import type { TablePart } from './table-row.ts';
 import { TableSurvey } from './table-survey.ts';
 
 /** The rows that are read again with the proposed answers, and how often. Each answer may uncover another question. */
@@ -28,19 +28,18 @@ export const isUnreadable = (error: unknown): error is RecordsError =>
   error instanceof RecordsError && error.code.startsWith('no-');
 
 export async function surveyTable(part: TablePart, options: TableImportOptions): Promise<TableSurvey> {
-  const first: SourceRow[] = [];
-  let survey = await readOnce(part, options, first);
+  let survey = await readOnce(part, options);
   const lines = await impliedLines(survey, options);
   const settled = { ...options, lines: { ...lines, ...options.lines } };
   if (Object.keys(lines).length > 0) survey = await readOnce(part, settled);
   survey.lines = settled.lines;
-  const sample: TablePart = { ...part, rows: () => [first] };
   let [answers, open]: [ImportAnswers, ParsedItem[]] = [settled, survey.questions];
   for (let i = 0; i < TRIALS_MAX && open.length > 0; i += 1) {
     for (const question of open.flatMap((item) => questionIn(item) ?? []))
-      answers = withAnswer(answers, question, trialReply(question));
+      answers = withAnswer(answers, question, trialReply(question, answers));
     // Whether a row is in the future depends on answers that are only assumed here.
-    open = (await readOnce(sample, forNewFile({ ...options, ...answers, future: 'skip' }))).questions;
+    const assumed = forNewFile({ ...options, ...answers, future: 'skip' });
+    open = (await readOnce(part, assumed, TRIAL_ROWS_MAX)).questions;
     survey.followUps.push(...open.filter((item) => questionIn(item)?.code !== 'column-unknown'));
   }
   return survey;
@@ -87,19 +86,20 @@ async function impliedLines({ questions, captions }: TableSurvey, options: Table
   return Object.fromEntries(lines);
 }
 
-function trialReply({ answer, code, proposed, choices, samples }: ImportQuestion): string {
+function trialReply(question: ImportQuestion, given: ImportAnswers): string {
+  const { answer, code, proposed, choices, samples } = question;
   if (proposed !== undefined) return proposed;
-  if (code === 'column-unknown') return samples.every(isNumber) ? 'laboratory result' : 'test name';
-  if (code === 'column-rival') return samples.every(isNumber) ? 'value' : 'ignore';
-  if (answer === 'columns') return 'ignore';
-  return choices[0] ?? (answer === 'zone' ? 'UTC' : '2000');
+  if (answer !== 'columns') return choices[0] ?? (answer === 'zone' ? 'UTC' : '2000');
+  if (code === 'column-unclear') return 'ignore';
+  const isNamed = Object.values(given.columns ?? {}).includes('test name');
+  if (samples.every(isNumber)) return isNamed || code === 'column-rival' ? 'value' : 'laboratory result';
+  return isNamed || code === 'column-rival' ? 'ignore' : 'test name';
 }
 
-/** @param first receives the first rows */
 async function readOnce(
   part: TablePart,
   options: TableImportOptions,
-  first: SourceRow[] = [],
+  rowsLeft = Infinity,
 ): Promise<TableSurvey> {
   const survey = new TableSurvey();
   // This pass compares times only with the present, so today's offset serves, and is much quicker than a place's.
@@ -112,10 +112,10 @@ async function readOnce(
     for (const item of items) if (questionIn(item)) survey.questions.push(item);
   };
   try {
-    for await (const rows of part.rows(table.widthOf)) {
+    reading: for await (const rows of part.rows(table.widthOf)) {
       options.signal?.throwIfAborted();
       for (const row of rows) {
-        if (first.length < TRIAL_ROWS_MAX) first.push(row);
+        if ((rowsLeft -= 1) < 0) break reading;
         if (row.owner && statedPerson(row.owner) && options.tablePeople)
           options.tablePeople.hasStatedDetails = true;
         take(table.push(row));
@@ -127,6 +127,7 @@ async function readOnce(
     if (!isUnreadable(error)) throw error;
     survey.isRefused = true;
   }
+  if (!survey.hasValue) survey.questions.push(...survey.ifEmpty);
   if (survey.unnamed.length >= survey.tables.length && survey.unnamed[0]) {
     survey.questions.push(...survey.unnamed);
     survey.hasHeading = false;

@@ -15,11 +15,12 @@ import {
   tableContext,
   type ImportColumn,
   type TableHints,
+  type TableHeader,
 } from './header-row.ts';
+import { isInertColumn } from './inert.ts';
 import { isUsualResult } from './laboratory-result.ts';
 import { parseTimeCell } from './parse-time.ts';
 import { sampleCells, type SampleRows } from './time-columns.ts';
-import type { TableHeader } from './table-header.ts';
 
 const SAMPLES_MAX = 4;
 const SAMPLE_LENGTH_MAX = 80;
@@ -40,7 +41,7 @@ export function isDateCell(cell: string): boolean {
 
 const holds = ({ index }: ImportColumn, rows: SampleRows, test: (cell: string) => boolean): boolean =>
   areMost(sampleCells(rows, index), test);
-const isQuantity = (cell: string): boolean => isNumber(cell) && !isDateCell(cell);
+export const isQuantity = (cell: string): boolean => isNumber(cell) && !isDateCell(cell);
 
 const PERSON = /\b(?:who|wearer|owner|kid|child|family member)\b/;
 export const mayHoldPeople = ({ words }: ImportColumn): boolean => PERSON.test(words);
@@ -112,9 +113,10 @@ function proposalsFor(
   const propose = (column: ImportColumn | undefined, meaning: string): void => {
     if (column && proposals.get(column) === undefined) proposals.set(column, meaning);
   };
-  const isClock = (cell: string): boolean => /^\d\d?:\d\d/.test(cell) && parseTimeCell(cell) !== undefined;
+  const isClock = (cell: string): boolean =>
+    /^\d\d?:\d\d/.test(cell) && parseTimeCell(cell) !== undefined && !isDateCell(cell);
   // The date of a report or an entry may be long after that of the measurement.
-  if (!hasTime(columns.filter(({ words }) => !isEntryTime(words)))) {
+  if (!hasTime(columns.filter((one) => !isEntryTime(one.words) && !holds(one, rows, isClock)))) {
     // A long id looks like a Unix time.
     const times = free().filter(
       ({ text, words }) =>
@@ -132,14 +134,18 @@ function proposalsFor(
     ({ words }) => !hasMeasure(columns) || /bp|press|druck|sys|dia/.test(words),
   );
   const upper = systolicAmong(pressures, rows);
-  for (const [i, meaning] of upper ? ['systolic', 'diastolic'].entries() : [])
-    propose(columns[(upper?.index ?? 0) + i], meaning);
-  const meanings = [...proposals.values(), ...columns.map(({ role }) => role && meaningOf(role))];
+  const [, lower, next] = upper ? columns.slice(upper.index) : [];
+  propose(upper, 'systolic');
+  propose(lower, 'diastolic');
+  const isPulse = next && pressures.includes(next) && holds(next, rows, (cell) => isBetween(cell, 40, 150));
+  if (isPulse && !isInertColumn(next)) propose(next, 'heart rate');
+  const filled = columns.filter(({ index }) => sampleCells(rows, index).length > 0);
+  const meanings = [...proposals.values(), ...filled.map(({ role }) => role && meaningOf(role))];
   const titled = title
     .split(' ')
     .map(columnRoleFor)
     .find((role) => typeof role === 'object');
-  const isKnown = hasMeasure(columns) || meanings.includes('weight');
+  const isKnown = hasMeasure(filled) || meanings.includes('weight');
   const only = values.length === 1 ? values[0] : values.find(({ words }) => words.startsWith('value'));
   for (const column of isKnown ? [] : values)
     if (meanings.includes('test name')) propose(column, 'value');

@@ -48,9 +48,8 @@ export class RepeatedHour<Row extends TimedRow> {
     if (held.length === 0) return [];
     this.#held = [];
     const timed = held.filter((row) => localMsOf(row) !== undefined);
-    const later = new Set<Row>();
-    for (const rows of Map.groupBy(timed, ({ series }) => series).values())
-      for (const row of this.#secondPass(rows, afterMs)) later.add(row);
+    const bySeries = [...Map.groupBy(timed, ({ series }) => series).values()];
+    const later = new Set(bySeries.flatMap((rows) => this.#secondPass(rows, afterMs)));
     return held.map((row) => (later.has(row) ? { ...row, times: row.times.map(inSecondPass) } : row));
   }
 

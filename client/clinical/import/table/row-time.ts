@@ -48,16 +48,15 @@ export class RowTimeReader {
     this.group = group;
     this.#source = group;
     this.#layout = layout;
-    this.setDay(layout.day);
+    if (layout.day && !group.date) this.#current = { day: layout.day, isHeading: true };
   }
 
-  /** Sets the date of the following rows, if they have no date column. */
-  setDay(day: TimeCell | undefined): void {
-    if (day !== undefined && this.group.date === undefined) this.#current = { day, isHeading: true };
-  }
-
-  /** Reads a row's time. It must be called for every row in order, including rows without values. */
-  read(row: TableRow, hasValue: boolean): RowTime {
+  /**
+   * Reads a row's time. It must be called for every row in order, including rows without values.
+   * @param day dates this row and the following ones, if they have no date column
+   */
+  read(row: TableRow, hasValue: boolean, day?: TimeCell): RowTime {
+    if (day && !this.group.date) this.#current = { day, isHeading: true };
     this.#source = this.#sourceOf(row) ?? this.#source;
     const written = this.group.heading ?? this.#written(row, hasValue);
     if (written === undefined) return BAD_TIME;
@@ -108,13 +107,16 @@ export class RowTimeReader {
     else if (this.#showsOtherDay(row)) this.#current = undefined;
     if (second === undefined) return undefined;
     const { clock: said, zone } = clock === undefined ? first : second;
-    const half = (meridiem && parseMeridiem(row.peek(meridiem))) ?? (clock ?? date)?.meridiem;
+    const ownHalf = meridiem && parseMeridiem(row.peek(meridiem));
+    const half = ownHalf ?? (clock ?? date)?.meridiem;
     const exact = said && half ? inHalf(said, half) : said;
     const minutes = exact && exact.hour * 60 + exact.minute;
     const current = this.#current;
     if (current === undefined || (said && !exact)) return undefined;
     if (first.date === undefined && !(hasValue && this.#continues(current, minutes, row))) return undefined;
     current.minutes = minutes ?? current.minutes;
+    // Under "Time (AM)", 12:10 may be a late morning's or just after midnight.
+    if (!ownHalf && half === 'am' && said?.hour === 12 && !this.#layout.isNoonMidnight) return undefined;
     return { ...current.day, ...(exact && { clock: exact }), ...(zone === undefined ? {} : { zone }) };
   }
 

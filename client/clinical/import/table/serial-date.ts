@@ -5,8 +5,7 @@ export const SPREADSHEET_EPOCHS = [1900, 1904] as const;
 export type SpreadsheetEpoch = (typeof SPREADSHEET_EPOCHS)[number];
 
 /** Serial dates for the years 1982 to 2068, in either epoch. */
-const DAY_NUMBER = /^[345]\d{4}(?:[.,]\d+)?$/;
-export const isSerialDate = (cell: string): boolean => DAY_NUMBER.test(cell);
+export const isSerialDate = (cell: string): boolean => /^[345]\d{4}(?:[.,]\d+)?$/.test(cell);
 
 const DAYS_BETWEEN = 1_462;
 

@@ -31,9 +31,10 @@ export const subdivides = (
   column: ImportColumn,
   others: readonly ImportColumn[],
   rows: SampleRows,
+  kindOf = (cell: string): unknown => cell,
 ): boolean =>
   [...Map.groupBy(rows, (row) => others.map(({ index }) => row[index]).join('\0')).values()].some(
-    (same) => new Set(sampleCells(same, column.index)).size > 1,
+    (same) => new Set(sampleCells(same, column.index).map(kindOf)).size > 1,
   );
 
 const isMidnight = ({ clock }: TimeCell): boolean =>

@@ -110,7 +110,7 @@ export class VitalReader {
     cell: ValueCell,
     { key, make }: ReadingForm,
     heading: string,
-    { unit }: CellQuantity,
+    { value, unit }: CellQuantity,
     earlier: readonly ReadingForm[] = [],
   ): ParsedItem {
     const { row, column, effective } = cell;
@@ -122,7 +122,8 @@ export class VitalReader {
     // At one time, only another value shows a second measurement.
     const place = mayRepeat && isTimed ? { occasion: '', cells: values.map((one) => row.peek(one)) } : row;
     const number = (mayRepeat && equalReadings?.numberOf(key, place, column.index)) || 0;
-    if (number > 0 && repeats === undefined) {
+    // A device writes 0 for what it has not measured, which is never stored.
+    if (number > 0 && repeats === undefined && value > 0) {
       const samples = [`${effective} ${heading} ${row.peek(column)}`];
       this.#table.warnings.add('repeat-unclear', row.line, { column: heading, samples, proposed: 'keep' });
     }

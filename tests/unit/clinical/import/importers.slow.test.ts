@@ -508,7 +508,7 @@ describe('misleading tables', () => {
     ['a date of birth', `Date (birth),Pulse,Date\n1960-01-20,60,${D}`, ['Heart rate 60']],
     ['only a date of birth', `Date (birth),Pulse\n1960-01-20,60`, ['bad-time']],
     ['the date of an order', `Date (ordered),Collected,Test,Result\n2024-01-20,${D},Urea,5\n2024-04-02,,Urea,6`, ['Urea 5', 'Urea 6 2024-04-02']],
-    ['hours and minutes', `Date,Hr,Min,Steps\n${D},21,30,`, ['column-qualified', 'column-summary']],
+    ['hours and minutes', `Date,Hr,Min,Steps\n${D},21,30,500`, ['Steps 500', 'column-qualified', 'column-summary']],
     ['a pulse beside minutes', `Date,HR,Min\n${D},121,30`, ['Heart rate 121', 'column-summary']],
     ['oxygen that was given', `Date,O2 (%),SpO2\n${D},40,95`, ['Oxygen saturation 95', 'column-qualified']],
     ['changes and thresholds', `Date,Weight (kg),Weight +/- (kg),SpO2 <90%,SpO2 (>94%)\n${D},80,1.5,55,96`, ['Body weight 80', 'Oxygen saturation 96', 'column-qualified', 'column-qualified']],

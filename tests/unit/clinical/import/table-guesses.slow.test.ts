@@ -564,6 +564,48 @@ it.each<[string, string, string[], object?]>([
   ['a preamble without colons', `Gender;Male|End;${NEXT}|Category|Date;Pulse|${DAY};60`, ['60']],
   ['ids beside the name of the patient', withColumn(NUMBERED, 'Patient', 'Ida Ek'), ['140', '4', '30']],
   ['ids beside the name of an account', withColumn(NUMBERED, 'User', 'Ida Ek'), ['column-unclear?']],
+  [
+    'unknown numbers beside an empty known column',
+    `Date,Sukker (mmol/L),Weight (kg)|${DAY},"3,2",`,
+    ['laboratory result?'],
+  ],
+  [
+    'such numbers if the known column is filled far down',
+    `Date,Sukker (mmol/L),Weight (kg)${`|${DAY},3,`.repeat(2_001)}|${DAY},3,80`,
+    ['80'],
+  ],
+  ['an unknown date beside a time of day', `Dato,Time,Pulse|${DAY},07:49,60`, ['time?']],
+  [
+    'hour 12 under a heading with AM',
+    `Date,Time (AM),Pulse|${DAY},07:49,60|${DAY},12:10,61|${DAY},12:10 AM,62`,
+    [`60 ${AT}`, 'bad-time', `62 ${DAY}T00:10:00Z`],
+  ],
+  ['hour 12 beside a cell with AM', `Date,Time,AM/PM,Pulse|${DAY},12:10,AM,61`, [`61 ${DAY}T00:10:00Z`]],
+  [
+    'pulses of 0 in one minute',
+    CUFF.replaceAll(',61', ',0'),
+    [`144/88 ${AT}`, 'implausible', `142/81 ${AT}`, 'implausible'],
+  ],
+  [
+    'equal pulses far down in a table without headings',
+    `${`${DAY};07:00;120;80;70|`.repeat(120)}${DAY};18:00;132;60;65|${DAY};18:00;127;87;65`,
+    ['time?', 'time?', 'systolic?', 'diastolic?', 'heart rate?', 'repeat-unclear?'],
+  ],
+  [
+    'a later question after several columns of words',
+    `date,signal,value,context,group${`|${DAY},lol,1,fine,`.repeat(120)}|${DAY},gym,1,tired,habits`,
+    ['undefined?', 'undefined?', 'undefined?', 'column-unclear?'],
+  ],
+  [
+    'people who each have their own tests',
+    `Date,Section,Test,Value|${DAY},Ida,INR,2|${NEXT},Ida,INR,3|${DAY},Bo,Urea,4`,
+    ['column-unclear?'],
+  ],
+  [
+    'a row without a date after hour 12, which may be the next day',
+    `Date,Time (AM),Pulse|${DAY},07:49,60|,12:10,61|,08:00,62`,
+    [`60 ${AT}`, 'bad-time', 'bad-time'],
+  ],
 ])('reads or asks about %s', async (_, table, expected, answers) => {
   const form = new ImportForm();
   const items = await Array.fromAsync(parse(table, { form, ...answers })).catch(() => []);
