@@ -128,7 +128,7 @@ async function readOnce(
     survey.isRefused = true;
   }
   if (!survey.hasValue) survey.questions.push(...survey.ifEmpty);
-  if (survey.unnamed.length >= survey.tables.length && survey.unnamed[0]) {
+  if (!survey.hasNamedTable && survey.unnamed[0]) {
     survey.questions.push(...survey.unnamed);
     survey.hasHeading = false;
     survey.tables = survey.tables.map((one) => ({ ...one, isRead: false }));

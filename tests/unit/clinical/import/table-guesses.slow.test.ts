@@ -606,6 +606,16 @@ it.each<[string, string, string[], object?]>([
     `Date,Time (AM),Pulse|${DAY},07:49,60|,12:10,61|,08:00,62`,
     [`60 ${AT}`, 'bad-time', 'bad-time'],
   ],
+  [
+    'people whose first known measure is far down',
+    `Date,Type,Value,Wearer${`|${DAY} 08:00,Mood,3,Tom`.repeat(2_001)}|${DAY} 08:00,Pulse,60,Ann`,
+    ['column-unclear?'],
+  ],
+  [
+    'people whose first known measure follows many headings',
+    `${`Date,Type,Value,Wearer|${DAY},Mood,3,Tom|`.repeat(21)}Date,Type,Value,Wearer|${DAY},Pulse,60,Ann`,
+    ['column-unclear?', 'person-missing?'],
+  ],
 ])('reads or asks about %s', async (_, table, expected, answers) => {
   const form = new ImportForm();
   const items = await Array.fromAsync(parse(table, { form, ...answers })).catch(() => []);
