@@ -66,6 +66,17 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     reason:
       "A device's reading that is out of range but not urgent is not listed for review, and the row of its batch has no mark.",
   },
+  'bare-panel': {
+    faults: ['noise'],
+    places: WORKLISTS,
+    when: ({ topic, spellings }, { row }) =>
+      topic.kind === 'vital' &&
+      row?.list === 'review' &&
+      !row.isMarked &&
+      ['panel:members', 'category:none'].every((one) => spellings.includes(one)),
+    reason:
+      'A panel without a category is listed for review even if its members are normal vital signs, because they may arrive apart from it.',
+  },
   'glucose-sign': {
     faults: ['unmarked'],
     when: ({ topic, doubts, meaning }, { place, row }) =>
