@@ -1,14 +1,18 @@
 /** Finds the updates that say nothing new, so that a result which a clinician has reviewed is not listed again. */
-import type { PhrClient } from '#client/sdk';
+import { toHex } from '#crypto';
+import type { Hit, PhrClient } from '#client/sdk';
 import { HL7_REVISION_URL, isFromMessage, objectsOf, type JsonObject, type Resource } from '#client/clinical';
 import { contentOf } from './resource-draft.ts';
 import { INBOX_TYPES, storedKey, type PlannedWrite } from './write-plan.ts';
 
-/** The writes that repeat a reviewed version, apart from `meta` and the time at which an HL7 report was last sent. */
+/**
+ * The writes that repeat a reviewed version, apart from `meta` and the time at which an HL7 report was last sent. Each has
+ * the keywords of such versions, which say what alerts a clinician has seen.
+ */
 export async function findReviewedRepeats(
-  { alerts }: Pick<PhrClient, 'alerts'>,
+  { alerts, records }: Pick<PhrClient, 'alerts' | 'records'>,
   writes: readonly PlannedWrite[],
-): Promise<Set<PlannedWrite>> {
+): Promise<Map<PlannedWrite, string[]>> {
   const written = new Set(writes.map(({ resource }) => storedKey(resource)));
   // A report is listed again as the heading of a changed result.
   const hasNewResult = ({ result }: Resource): boolean =>
@@ -18,19 +22,27 @@ export async function findReviewedRepeats(
   const repeated = writes
     .filter(({ resource }) => INBOX_TYPES.has(resource.resourceType))
     .filter(({ resource }) => !(isFromMessage(resource) ? hasNewResult(resource) : hasNewPart))
-    .flatMap((write) => repeatedVersions(write).map((recordId) => ({ write, recordId })));
-  if (repeated.length === 0) return new Set();
-  const acknowledgements = await alerts.acknowledgements(repeated.map(({ recordId }) => recordId));
-  return new Set(repeated.filter((_, i) => acknowledgements[i]).map(({ write }) => write));
+    .flatMap((write) => repeatedVersions(write).map((hit) => ({ write, hit })));
+  if (repeated.length === 0) return new Map();
+  const acknowledgements = await alerts.acknowledgements(repeated.map(({ hit }) => hit.recordId));
+  const reviewed = repeated.filter((_, i) => acknowledgements[i]);
+  const opened = await records.openAvailable(reviewed.map(({ hit }) => hit));
+  const keywords = new Map(opened.records.map((one) => [toHex(one.hit.recordId), one.keywords]));
+  const found = new Map<PlannedWrite, string[]>();
+  for (const { write, hit } of reviewed)
+    found
+      .getOrInsert(write, [])
+      .push(...(keywords.get(toHex(hit.recordId)) ?? []).map(({ keyword }) => keyword));
+  return found;
 }
 
-/** The record ids of the newest versions that say what this write says. */
-function repeatedVersions({ resource, current }: PlannedWrite): Uint8Array[] {
+/** The newest versions that say what this write says. */
+function repeatedVersions({ resource, current }: PlannedWrite): Hit[] {
   if (current === undefined || current.isDeleted) return [];
   const { versions } = current.kept;
   const sent = statementOf(current.link(resource));
   const lastOther = versions.findLastIndex((one) => statementOf(current.link(one.resource)) !== sent);
-  return versions.slice(lastOther + 1).flatMap(({ hit }) => hit?.recordId ?? []);
+  return versions.slice(lastOther + 1).flatMap(({ hit }) => hit ?? []);
 }
 
 function statementOf(resource: Resource): string {

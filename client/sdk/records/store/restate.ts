@@ -44,7 +44,7 @@ export async function restate(
         // Such a version has no new values, so it raises no alert.
         urgent: [],
         isDerived: true,
-        isReviewed: reviewed.has(record),
+        reviewedAs: reviewed.has(record) ? [] : undefined,
       };
       return placed(version, { ...placement, labels: [...placement.labels, ...labels] });
     });

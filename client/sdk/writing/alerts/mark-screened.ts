@@ -67,11 +67,17 @@ export async function markScreened(
       resource && record.urgent === undefined ? findUnmappedCodes(resource, batch.context) : [];
     for (const code of unmapped) onUnmappedCode?.(code);
     const score = scores?.get(i);
-    if (record.isReviewed) return withKeywords(record, listing(record, i, undefined));
+    const scored = score ? [news2Keyword(score)] : [];
+    // The limits, the local codes or her date of birth may have changed since the review.
+    const { reviewedAs, ...unreviewed } = record;
+    if (reviewedAs && alertKeywords(findings).every((keyword) => reviewedAs.includes(keyword)))
+      return withKeywords(record, [...scored, ...listing(record, i, undefined)]);
     const raised = score?.isUrgent && score.hasPoints ? [...findings, 'flagged' as const] : findings;
     const isUrgent = raised.length > 0;
-    const keywords = [...alertKeywords(raised), ...(score ? [news2Keyword(score)] : [])];
-    const listed = listing(record, i, screenings[i]).filter((one) => !isUrgent || one !== NEW_RESULT_KEYWORD);
+    const keywords = [...alertKeywords(raised), ...scored];
+    const listed = listing(unreviewed, i, screenings[i]).filter(
+      (one) => !isUrgent || one !== NEW_RESULT_KEYWORD,
+    );
     if (keywords.length + unchecked.length + unmapped.length === 0 && !listed.includes(REVIEW_KEYWORD))
       return withKeywords(record, listed);
     return {
@@ -104,10 +110,10 @@ const isJudgedByLimits = (one: RecordScreening | undefined): boolean =>
  * knows whether a device wrote them. Routine readings are listed only if they are out of range.
  */
 function inboxKeywords(
-  { category, keywords, isReviewed }: QueuedRecord,
+  { category, keywords, reviewedAs }: QueuedRecord,
   found: Partial<RecordScreening> & Record<'isArrival' | 'isRoutine', boolean | undefined>,
 ): string[] {
-  if (isReviewed) return [REVIEWED_KEYWORD];
+  if (reviewedAs) return [REVIEWED_KEYWORD];
   if (found.isLate || (found.needsReview && !found.isRoutine)) return [REVIEW_KEYWORD, NEW_RESULT_KEYWORD];
   const isOutOfRange = category !== 'vital-signs' && keywords.includes('flag:abnormal');
   return found.isArrival || (found.isNew && isOutOfRange) ? [NEW_RESULT_KEYWORD] : [];

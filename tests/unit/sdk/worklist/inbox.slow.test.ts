@@ -350,6 +350,25 @@ describe('nothing is added by', () => {
     expect(await texts(gp)).toEqual([expect.stringContaining('7.1'), '2 results to review, 1 marked']);
   });
 
+  it('a reviewed result with another tag, unless it now has an alert that nobody has seen', async () => {
+    using world = await World.open();
+    await using routes = await openRoutes(world);
+    const { hospital, gp } = routes;
+    const sent = { ...potassium(5), id: 'k', subject: hospital.subject };
+    const send = async (code: string): Promise<string[]> => {
+      await hospital.put({ ...sent, meta: { tag: [{ system: 'urn:export', code }] } });
+      return await texts(gp);
+    };
+    await send('first');
+    await fileAll(gp);
+    await gp.alerts.setLimits(world.patient, { limits: { '2823-3': { low: null, high: 4.9 } } });
+    await send('second');
+    expect(await gp.worklist.list()).toMatchObject({ items: [{ kind: 'urgent-value' }] });
+    await fileAll(gp);
+    expect(await send('third')).toEqual([]);
+    expect(await send('fourth')).toEqual([]);
+  });
+
   it('a reviewed report that a message repeats beside a new one', async () => {
     using world = await World.open();
     await using routes = await openRoutes(world);
