@@ -373,7 +373,7 @@ class RequestRouter {
       clock,
       status: () => this.status(),
       notifier: () => this.notifier,
-      forgetAddress: (person) => (this.notifier ?? this.#unusedAddresses)?.forget(person),
+      addresses: () => this.notifier ?? this.#unusedAddresses,
       openApi: () => openApiDocument(services.status().version),
     });
     const deps = {

@@ -3,11 +3,17 @@ import { accountOf, replyJson, type RouteHandlers } from '../api/handler-types.t
 import { MailError } from './smtp-client.ts';
 import type { MailNotifier } from './mail-notifier.ts';
 
+/** People's addresses, which outlast a mail server. */
+export type KeptAddresses = Pick<MailNotifier, 'find' | 'forget'>;
+
 /**
  * Handlers for a user's mail settings. The owner of the address is taken from the session, never from the
  * request.
  */
-export function mailHandlers(notifier: () => MailNotifier | undefined, forget: (person: Uint8Array) => void) {
+export function mailHandlers(
+  notifier: () => MailNotifier | undefined,
+  addresses: () => KeptAddresses | undefined,
+) {
   const offered = (): MailNotifier => {
     const found = notifier();
     if (found === undefined) throw new ServiceError('not-found');
@@ -15,7 +21,7 @@ export function mailHandlers(notifier: () => MailNotifier | undefined, forget: (
   };
   return {
     'GET /mail': ({ actor }) => {
-      const { address, topics = [] } = notifier()?.find(accountOf(actor).id) ?? {};
+      const { address, topics = [] } = addresses()?.find(accountOf(actor).id) ?? {};
       return replyJson({
         isOffered: notifier() !== undefined,
         topics,
@@ -33,7 +39,7 @@ export function mailHandlers(notifier: () => MailNotifier | undefined, forget: (
     'POST /mail/confirmation': ({ actor, body }) =>
       replyJson({ isConfirmed: offered().confirm(accountOf(actor), body.code) }),
     'DELETE /mail': ({ actor }) => {
-      forget(accountOf(actor).id);
+      addresses()?.forget(accountOf(actor).id);
       return { kind: 'none' };
     },
   } satisfies Partial<RouteHandlers>;

@@ -5,7 +5,7 @@
 import { equalBytes } from '#crypto';
 import { describeFailure } from '../api/errors.ts';
 import type { MailNotifierInit } from './mail-notifier.ts';
-import { SubscriberStore } from './subscriber-store.ts';
+import { SubscriberStore, type Subscriber } from './subscriber-store.ts';
 
 type UnusedAddressesInit = Omit<MailNotifierInit, 'options'>;
 
@@ -21,6 +21,10 @@ export class UnusedAddresses {
     this.#unsubscribe = init.services.onEvent((event) => {
       if (event.kind === 'block' && !this.#store.isEmpty) this.#readBlock(event.block.height);
     });
+  }
+
+  find(person: Uint8Array): Subscriber | undefined {
+    return this.#store.find(person);
   }
 
   forget(person: Uint8Array): void {

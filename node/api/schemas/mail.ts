@@ -15,7 +15,7 @@ const ADDRESS =
 export const MAIL_ADDRESS_LENGTH_MAX = 254;
 const topics = z.array(z.enum(MAIL_TOPICS)).check(z.maxLength(MAIL_TOPICS.length));
 
-/** `isOffered` means that the institution has a mail server. No mail is sent without an address. */
+/** `isOffered` means that the institution has a mail server. No mail is sent without an address, which can outlast the server. */
 export const mailSchema = z.object({ isOffered: z.boolean(), address: z.optional(z.string()), topics });
 export type MailPreferences = { isOffered: boolean; address?: string | undefined; topics: MailTopic[] };
 

@@ -498,7 +498,7 @@ describe('deleting email addresses', () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();
     await start(false);
-    expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: false, topics: [] });
+    expect((await ask(maria, 'GET', '/mail')).json()).toMatchObject({ isOffered: false, address: ADDRESS });
     expect((await choose(maria, ADDRESS)).status).toBe(404);
     await served.dashboard.stop();
     await start();

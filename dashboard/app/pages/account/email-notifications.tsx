@@ -24,12 +24,13 @@ type Choice = OutputOf<'mail.getSettings'>;
 const TOPICS = ['emergency', 'request', 'news'] as const;
 const ADDRESS = /^[^\s@]+@[^\s@]+\.[^\s@]+$/;
 
-/** The user's e-mail notification settings. Renders nothing if the institution has no mail server. */
+/** The user's e-mail notification settings. Without a mail server, she can only delete an address that is kept. */
 export function EmailNotificationsPanel() {
   const found = useCall('mail.getSettings', undefined);
   const [isOpen, setOpen] = useState(false);
-  if (found.kind !== 'ready' || !found.value.isOffered) return null;
-  const { address } = found.value;
+  if (found.kind !== 'ready') return null;
+  const { address, isOffered } = found.value;
+  if (!isOffered) return address === undefined ? null : <UnusedAddress address={address} />;
   const finish = (): void => {
     setOpen(false);
     found.reload();
@@ -50,6 +51,35 @@ export function EmailNotificationsPanel() {
             <div class="actions">
               <Button kind="secondary" onClick={() => setOpen(true)}>
                 {t(address === undefined ? 'account.mail.open' : 'account.mail.change')}
+              </Button>
+            </div>
+          </>
+        )}
+      </div>
+    </Panel>
+  );
+}
+
+function UnusedAddress({ address }: { address: string }) {
+  const [isDeleted, setDeleted] = useState(false);
+  const stop = useAction('mail.stop');
+  return (
+    <Panel title={t('account.mail')}>
+      <div class="stack">
+        <div role="status">{isDeleted ? <Notice tone="good" title={t('account.mail.deleted')} /> : null}</div>
+        {isDeleted ? null : (
+          <>
+            <p>
+              {t('account.mail.unused')} <Literal>{address}</Literal>
+            </p>
+            <ErrorMessage error={stop.error} />
+            <div class="actions">
+              <Button
+                kind="secondary"
+                isBusy={stop.isRunning}
+                onClick={() => void stop.run(undefined).then((done) => done && setDeleted(true))}
+              >
+                {t('account.mail.delete')}
               </Button>
             </div>
           </>

@@ -193,3 +193,14 @@ it('keeps the focus in the field while a wrong e-mail code is corrected', async 
   await fill(code, '11111');
   expect(document.activeElement.id).toBe('mail-code');
 });
+
+it('lets her delete an address that is kept without a mail server', async () => {
+  worker.answer('mail.getSettings', { isOffered: false, address: 'erna@example.org', topics: [] });
+  worker.answer('mail.stop', true);
+  await show(EmailNotificationsPanel);
+  expect(textOf()).toContain('erna@example.org');
+  await press(t('account.mail.delete'));
+  expect(worker.inputs('mail.stop')).toHaveLength(1);
+  expect(textOf()).toContain(t('account.mail.deleted'));
+  expect(textOf()).not.toContain('erna@example.org');
+});
