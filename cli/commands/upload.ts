@@ -69,8 +69,9 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
       if (size < 1 || size > FILE_BYTES_MAX)
         throw new UsageError(`${basename(path)} is empty, or larger than ${FILE_BYTES_MAX} bytes`);
       const { upload: uploaded, text } = await chart.addDocument(localFile(path, size), {
-        title: title ?? titleFromPath(path),
-        date: day ?? new Date(dateMs ?? mtime).toISOString(),
+        ...(title !== undefined && { title }),
+        ...(dateMs !== undefined && { date: day ?? new Date(dateMs).toISOString() }),
+        defaults: { title: titleFromPath(path), date: mtime.toISOString() },
         mediaType,
         labels,
         isFile: true,

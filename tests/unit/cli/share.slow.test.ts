@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -150,6 +150,30 @@ it('phr upload dates a document by its day, and does not revive it once it is en
     { id: recordId, resource: { status: 'current', context: { period: { start: '2020-11-23' } } } },
   ]);
   expect(await add()).toMatchObject({ holders: null });
+});
+
+it('keeps a wrong document out if only its file has another name or time, until it is given a title', async () => {
+  const { maria, alice, cwd, command } = await openTerminal();
+  const upload = async (name: string, day: number, more = ''): Promise<number> => {
+    writeFileSync(join(cwd, name), 'Dear colleague');
+    const changed = new Date(Date.UTC(2020, 10, day, 12));
+    utimesSync(join(cwd, name), changed, changed);
+    return (await command(`upload ${name}${more}`)).code;
+  };
+  const chart = alice.chart({ patient: maria.keys.id });
+  const documents = async () => (await chart.search({ type: 'DocumentReference' })).entries;
+  await upload('letter.txt', 10);
+  await upload('again.txt', 11);
+  const [{ id, resource }] = await documents();
+  expect.soft(resource).toMatchObject({ type: { text: 'letter.txt' }, date: '2020-11-10T12:00:00.000Z' });
+  await chart.update(id, { ...resource, status: 'entered-in-error' });
+  expect([await upload('copy.txt', 10), await upload('letter.txt', 12)]).toEqual([3, 3]);
+  const renamed = new File(['Dear colleague'], 'scan.txt');
+  await expect(chart.addDocument(renamed, { date: '2020-11-10', isFile: true })).rejects.toMatchObject({
+    reason: 'document-retracted',
+  });
+  expect(await upload('copy.txt', 10, ' --title Referral')).toBe(0);
+  expect(await documents()).toMatchObject([{ resource: { status: 'current', type: { text: 'Referral' } } }]);
 });
 
 it('does not revive a document that was entered in error when it is added again without a date', async () => {

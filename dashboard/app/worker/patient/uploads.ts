@@ -1,4 +1,4 @@
-import { MINUTE_MS } from '#base';
+import { calendarDay, MINUTE_MS } from '#base';
 import { toHex } from '#crypto';
 import { canBeInline, discardDocumentFile, type FileProgress } from '#client/sdk';
 import type { TextCoverage } from '#client/clinical';
@@ -59,8 +59,10 @@ export async function uploadDocument(
   signal.addEventListener('abort', unpause, { once: true });
   try {
     const added = await chartOf(access).addDocument(file, {
-      title,
-      date: dayOf(date),
+      // The form fills in both from the file.
+      ...(title !== file.name && { title }),
+      ...(dayOf(date) !== calendarDay(file.lastModified) && { date: dayOf(date) }),
+      defaults: { title, date: dayOf(date) },
       key: upload,
       ...(resumes !== undefined && { resumes }),
       gate: async () => await paused.get(upload)?.promise,

@@ -234,3 +234,19 @@ it.each([
   const by = { id: 'a', subject: 'Patient/b', author: '', isProfessional: true, now: effective };
   expect(chartEntryResource({ ...POTASSIUM, value }, by)).toMatchObject({ valueString });
 });
+
+it('the form brings back a wrong document only with a title or date that somebody has typed', async () => {
+  const { maria, own } = await openChart();
+  const add = (name: string, day: number, title = name) => {
+    const file = new File(['x'], name, { lastModified: new Date(2020, 10, day, 12).getTime() });
+    const date = `2020-11-${day}T12:00:00Z`;
+    return patientCalls['patient.uploadDocument'](own, { patient: '', upload: title, file, title, date });
+  };
+  const documents = async () => (await maria.chart().search({ type: 'DocumentReference' })).entries;
+  await add('a.dcm', 10);
+  const [{ id, resource }] = await documents();
+  await maria.chart().update(id, { ...resource, status: 'entered-in-error' });
+  await expect(add('b.dcm', 11)).rejects.toMatchObject({ reason: 'document-retracted' });
+  await add('b.dcm', 11, 'Knee');
+  expect(await documents()).toMatchObject([{ resource: { status: 'current', type: { text: 'Knee' } } }]);
+});
