@@ -74,6 +74,8 @@ export function sharingCategoryOf(
 ): Category {
   const category = warningListOf(resource) ?? categoryOf(resource);
   if (category === CATCH_ALL_CATEGORY && holdsOnlyLabResults(resource, context)) return 'laboratory';
+  // The key information does not search the vital signs of a busy device.
+  if (category === 'vital-signs' && keyInformationSectionFor(resource) === 'blood-group') return 'laboratory';
   if (category !== 'other') return category;
   const { resourceType, scope, type } = resource;
   if (resourceType === 'Observation') return resultCategoryOf(resource, context());

@@ -4,7 +4,7 @@ import { DAY_MS } from '#base';
 import { toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { GLUCOSE, HEART_RATE, measure, monthAt, monthsBetween } from '#client/clinical';
-import type { Chart, Hit, PhrClient } from '#client/sdk';
+import { resourceRecord, type Chart, type Hit, type PhrClient } from '#client/sdk';
 import { DEVICE_RECORDS_MAX } from '../../../../client/sdk/network/ledger/long-lane.ts';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { byTier } from '../../../tier.ts';
@@ -225,6 +225,47 @@ it('has a clinical device’s blood group in the emergency summary and on the fi
   expect(await firstScreen()).toContain('AB negative');
   expect((await openInEmergency(scene, owner)).text).toContain('AB negative');
   expect(JSON.stringify(await (await scene.share('laboratory')).keyInformation())).toContain('AB negative');
+});
+
+it('has a blood group and an antibody that a device calls vital signs, if it may write results', async () => {
+  const scene = await openChart();
+  const { network, owner, patient, sensor, allow } = scene;
+  const sign = (code: object, text: string) => ({
+    resourceType: 'Observation',
+    status: 'final',
+    category: [{ coding: [{ code: 'vital-signs' }] }],
+    code,
+    valueCodeableConcept: { text },
+    effectiveDateTime: new Date(Date.now()).toISOString(),
+  });
+  const send = (resource: object) => network.client(sensor.client.keys).createResource(resource, { patient });
+  // Without the keys of results, it is still stored.
+  await send(sign({ text: 'Blood group' }, 'AB'));
+  await allow(owner, 'vital-signs', 'laboratory');
+  await send(sign({ coding: [{ system: 'http://loinc.org', code: '882-1' }] }, 'AB negative'));
+  await send(sign({ text: 'Antibody screen' }, 'Anti-K'));
+  await send(sign({ text: 'Age group' }, 'Adult'));
+  const shared = await scene.share('laboratory');
+  expect((await shared.search({})).entries).toHaveLength(2);
+  for (const chart of [scene.doctor().chart({ patient }), shared])
+    expect(JSON.stringify((await chart.keyInformation()).sections.map(({ lines }) => lines))).toMatch(
+      /^(?=.*AB negative)(?=.*Anti-K)/,
+    );
+  await owner.chart().updateCheckpoint({ isForced: true });
+  expect((await openInEmergency(scene, owner)).text).toContain('AB negative');
+
+  const records = [resourceRecord(sign({ text: 'Blood group' }, 'AB Rh negative'))];
+  await (await releasedClientOf('0.10.0', network, owner.keys)).records.uploadOnce({ patient, records });
+  await owner.records.uploadOnce({ patient, records });
+  const query = {
+    patient,
+    categories: ['vital-signs', 'laboratory'],
+    keywords: 'type:finding',
+    isByPeople: true,
+  };
+  expect(
+    (await owner.records.search(query)).hits.filter(({ writer }) => toHex(writer) === toHex(patient)),
+  ).toHaveLength(1);
 });
 
 it('has a device’s implant that a checkpoint of 0.10.0 left out', async () => {
