@@ -28,12 +28,10 @@ export async function findReviewedRepeats(
   const reviewed = repeated.filter((_, i) => acknowledgements[i]);
   const opened = await records.openAvailable(reviewed.map(({ hit }) => hit));
   const keywords = new Map(opened.records.map((one) => [toHex(one.hit.recordId), one.keywords]));
-  const found = new Map<PlannedWrite, string[]>();
-  for (const { write, hit } of reviewed)
-    found
-      .getOrInsert(write, [])
-      .push(...(keywords.get(toHex(hit.recordId)) ?? []).map(({ keyword }) => keyword));
-  return found;
+  const keywordsOf = ({ hit }: { hit: Hit }): string[] =>
+    (keywords.get(toHex(hit.recordId)) ?? []).map(({ keyword }) => keyword);
+  const byWrite = Map.groupBy(reviewed, ({ write }) => write);
+  return new Map([...byWrite].map(([write, versions]) => [write, versions.flatMap(keywordsOf)]));
 }
 
 /** The newest versions that say what this write says. */
