@@ -616,6 +616,17 @@ it.each<[string, string, string[], object?]>([
     `${`Date,Type,Value,Wearer|${DAY},Mood,3,Tom|`.repeat(21)}Date,Type,Value,Wearer|${DAY},Pulse,60,Ann`,
     ['column-unclear?', 'person-missing?'],
   ],
+  [
+    'one of the people whom two columns name together',
+    `Date,Team,Seat,Pulse|${DAY},A,1,60|${DAY},A,2,70|${DAY},B,1,80`,
+    ['60', 'other-person'],
+    { columns: { Team: 'person', Seat: 'person' }, people: ['A 1'] },
+  ],
+  [
+    'the categories of a cuff',
+    `Date,BP,Category|${DAY},150/95,Hypertension Stage 2|${NEXT},125/75,Elevated`,
+    ['150/95', `125/75 ${NEXT}`],
+  ],
 ])('reads or asks about %s', async (_, table, expected, answers) => {
   const form = new ImportForm();
   const items = await Array.fromAsync(parse(table, { form, ...answers })).catch(() => []);
