@@ -69,11 +69,11 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
   'bare-panel': {
     faults: ['noise'],
     places: WORKLISTS,
-    when: ({ topic, spellings }, { row }) =>
+    when: ({ topic }, { row, fact }) =>
       topic.kind === 'vital' &&
       row?.list === 'review' &&
       !row.isMarked &&
-      ['panel:members', 'category:none'].every((one) => spellings.includes(one)),
+      ['panel:members', 'category:none'].every((one) => fact.first.spellings.includes(one)),
     reason:
       'A panel without a category is listed for review even if its members are normal vital signs, because they may arrive apart from it.',
   },
