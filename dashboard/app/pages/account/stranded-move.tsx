@@ -37,6 +37,7 @@ export function StrandedMove({ patient }: { patient: string }) {
           title={t('ties.moving.waiting', { name: pendingMove.name })}
           text={t('ties.moving.waiting.next', { name: pendingMove.name })}
         >
+          <p>{t('ties.moving.suspended.number')}</p>
           <CopyCode code={patient} label={t('ties.moving.suspended.number')} />
         </Notice>
       )}
