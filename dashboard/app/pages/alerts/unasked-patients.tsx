@@ -4,9 +4,10 @@ import { useCall } from '../../state/use-call.ts';
 import { LoadFailure } from '../common/load-failure.tsx';
 import { patientNameText } from '../common/name-text.ts';
 
-/** The doctor's monitored patients who have said neither yes nor no to alert emails. */
-export function UnaskedPatientsPanel() {
+/** The doctor's monitored patients who have said neither yes nor no to alert emails. It loads even while hidden. */
+export function UnaskedPatientsPanel({ isShown }: { readonly isShown: boolean }) {
   const state = useCall('doctor.listUnasked', undefined);
+  if (!isShown) return null;
   if (state.kind === 'failed') return <LoadFailure of={state} />;
   if (state.kind === 'loading' || state.value.total === 0) return null;
   const { patients, total } = state.value;

@@ -1,6 +1,6 @@
 import { fromHex } from '#crypto';
 import { readCount, readItem, readPerson, stateKeys, type Get } from '#consensus/ledger';
-import { followState, loadNames, personOf, savedCareIndex, type PatientName } from '#client/sdk';
+import { currentCareIndex, followState, loadNames, personOf, type PatientName } from '#client/sdk';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
 const PATIENTS_AT_ONCE = 256;
@@ -15,8 +15,7 @@ export interface UnaskedPatients {
 /** The clinician's patients who have a connected device, and have said neither yes nor no to alert emails. */
 export async function listUnasked(context: WorkerContext): Promise<UnaskedPatients> {
   const { client, options } = callerOf(context);
-  // The worklist has just brought the index up to date.
-  const index = await savedCareIndex(client);
+  const index = await currentCareIndex(client, options);
   const monitored = index.patients.filter(({ facts }) => facts.hasDevice && !facts.isClosed);
   const unasked: typeof monitored = [];
   for (let first = 0; first < monitored.length; first += PATIENTS_AT_ONCE) {

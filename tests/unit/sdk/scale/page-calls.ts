@@ -76,7 +76,8 @@ export const showHome = (call: WorkerCall): Promise<unknown> =>
     call('doctor.getDoctorHome'),
     call('news.list', {}),
     call('team.listPendingActs'),
-    refreshTasks(call).then(async (tasks) => [tasks, await call('doctor.listUnasked')]),
+    refreshTasks(call),
+    call('doctor.listUnasked'),
   ]);
 
 /** The calls that state/watch-tasks.ts makes after a sign-in and after each change. */
