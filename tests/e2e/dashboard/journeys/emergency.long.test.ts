@@ -33,7 +33,13 @@ const LATEX = {
 
 beforeAll(async () => {
   time = await ClockFixture.openDistant('journey emergency', 24_700);
-  maria = await time.admit('maria', { role: 'patient', family: 'Keller', given: 'Maria', at: 'north' });
+  maria = await time.admit('maria', {
+    role: 'patient',
+    family: 'Keller',
+    given: 'Maria',
+    birthDate: '1958-06-14',
+    at: 'north',
+  });
   await time.admit('bob', { role: 'doctor', family: 'Whitfield', given: 'Bob', at: 'east' });
   const resource = new TextEncoder().encode(JSON.stringify(LATEX));
   const record = { resource, category: 'emergency', month: 'all', keywords: ['type:allergyintolerance'] };

@@ -49,11 +49,18 @@ export class ClockFixture {
   /** Creates an approved account at the person's own institution. */
   async admit(
     name: string,
-    init: { role: 'patient' | 'doctor' | 'staff' | 'auditor'; family: string; given: string; at: NodeName },
+    init: {
+      role: 'patient' | 'doctor' | 'staff' | 'auditor';
+      family: string;
+      given: string;
+      birthDate?: string;
+      at: NodeName;
+    },
   ): Promise<PhrClient> {
     const { nodes } = this;
     const client = nodes.client(nodes.person(name), init.at);
-    const profile = { ...emptyProfile, family: init.family, given: init.given, speciality: 'Anaesthesia' };
+    const { family, given, birthDate = emptyProfile.birthDate } = init;
+    const profile = { ...emptyProfile, family, given, birthDate, speciality: 'Anaesthesia' };
     await client.people.register({ role: init.role, home: nodes.keysOf(init.at).id, profile });
     for (const administrator of nodes.administrators(init.at)) {
       const { remaining } = await administrator.people.approve(client.keys.id);

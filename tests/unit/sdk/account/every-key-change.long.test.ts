@@ -190,7 +190,11 @@ async function help(world: World, { name }: Role, task: KeyChangeTask): Promise<
     await helper.teams.addMembers(
       task.team,
       [me],
-      name === 'trainee' ? { job: 'receptionist' } : { isLead: name === 'gp' },
+      name === 'trainee'
+        ? { job: 'receptionist' }
+        : name === 'nurse'
+          ? { job: 'clinician' }
+          : { isLead: name === 'gp' },
     );
   else if (task.kind === 'team-key') await helper.teams.renewKey(task.team);
   else if (task.kind === 'share') await world.share(known!, name);

@@ -7,6 +7,7 @@ import { monthOf, resourceOf } from '../../../sim/lifetimes/entries.ts';
 import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
+import { eraseEntry } from '../support/erasure.ts';
 import { openScene } from './scene.ts';
 
 it('completes a merge of release 0.4.0, and warns only once something is missing', async () => {
@@ -199,7 +200,7 @@ it("lists the duplicate's readers on her access page, until she has erased it", 
   expect(await duplicates()).toMatchObject([
     { readers: [{ name: 'practice', members: [{}, {}] }], erasableFromMs: null },
   ]);
-  await pat.chart().erase((await pat.chart().search({ type: 'Condition' })).entries[0]);
+  await eraseEntry(world.network, pat.chart(), (await pat.chart().search({ type: 'Condition' })).entries[0]);
   expect(await gp.cards.merge(twin)).toMatchObject({ copied: 0 });
   await pat.erasure.request(twin, 'person');
   world.wait(31);

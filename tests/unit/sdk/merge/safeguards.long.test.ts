@@ -5,6 +5,7 @@ import { Records } from '../../../../client/sdk/records/store/records.ts';
 import { monthOf, resourceOf } from '../../../sim/lifetimes/entries.ts';
 import type { Interceptor } from '../../../sim/lifetimes/wire.ts';
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
+import { approvePending } from '../support/region.ts';
 import { openScene } from './scene.ts';
 
 /** One patient with two accounts at the same practice. */
@@ -155,6 +156,9 @@ it("stays a doctor's task until the duplicate's home team has become the survivo
   await world.close('gp', { reason: 'duplicate', survivor });
   expect(await gp.cards.merge(duplicate)).toMatchObject({ isFinished: false, left: { teams: [team] } });
   expect((await gp.worklist.list()).items.map(({ id }) => id)).toContain(`merge/${toHex(duplicate)}`);
-  await gp.carePeriods.setHomeTeam({ patient: survivor, team, card });
+  expect(await gp.carePeriods.setHomeTeam({ patient: survivor, team, card })).toMatchObject({
+    awaitsApproval: true,
+  });
+  await approvePending(world.administrator(1, 0));
   expect(await gp.cards.merge(duplicate)).toMatchObject({ isFinished: true, left: { teams: [] } });
 });

@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import type { MeasuredOutcome, MeasuredTask } from './measured-process.ts';
+import { fetchForPages } from './page-routes.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
 
 /** The heap limit for any page or command, including its code. */
@@ -31,7 +32,7 @@ export async function openCostMeter(network: FakeNetwork) {
     const address = `http://node.test${url.replace(/\/status$/, '/status/details')}`;
     const answer = url.endsWith('/refusals')
       ? Response.json({ refusals: [] })
-      : await network.fetchOf(node)(address, { method, headers: headers as HeadersInit, body });
+      : await fetchForPages(network, node)(address, { method, headers: headers as HeadersInit, body });
     const given = new Uint8Array(await answer.arrayBuffer());
     if (headers['x-task'] === String(number)) {
       bytes += given.length;

@@ -13,6 +13,7 @@ import {
 } from '#servers/fhir';
 import { phr } from '../../../cli/run-phr.ts';
 import { fc } from '../../../../seeded.ts';
+import { passErasureWait } from '../../../sdk/support/erasure.ts';
 import { createTeam } from '../../../sdk/support/region.ts';
 import { openHospital } from '../hospital.ts';
 import { createTestRouter, fhirUploadRecord, openFhirFixture, responseResources } from '../router-fixture.ts';
@@ -174,7 +175,10 @@ it('withdraws a copy later if the team has only the summary, and needs no withdr
   feed.publish([ANN, resultOf('a', 'wrong'), resultOf('a', 'erased')]);
   expect(await feed.pull()).toMatchObject({ stored: 2 });
   const own = createFhirClient(createTestRouter(maria));
-  expect((await own.call('DELETE', 'Observation?code:text=erased')).status).toBe(204);
+  const erase = async () => (await own.call('DELETE', 'Observation?code:text=erased')).status;
+  expect(await erase()).toBe(409);
+  passErasureWait(network);
+  expect(await erase()).toBe(204);
 
   await consultant.carePeriods.end(patient, hospital.ward);
   feed.publish([], { deleted: ['Observation/wrong', 'Observation/erased'] });
