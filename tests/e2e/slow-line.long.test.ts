@@ -82,7 +82,8 @@ it(
   'a colleague reads a file that only the slow member holds yet, and it still crosses once',
   LONG,
   async () => {
-    await using network = await ShapedNetwork.start(2);
+    // Only a member of the last release calls a file saved before a second member has it.
+    await using network = await ShapedNetwork.start(2, [NORTH]);
     const { maria, omar, bob, bytes, file, copies, lostConnections } = await prepare(network, 1, 8);
     await UPLOADERS.SDK(maria, file);
     const read = await shareDocuments(maria, bob);

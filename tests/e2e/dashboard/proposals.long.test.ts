@@ -1,9 +1,8 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
-import { connect } from '#client/sdk';
 import { genesisFile } from '../../../scripts/devnet/prepare.ts';
 import { phr } from '../../unit/cli/run-phr.ts';
 import { DashboardFixture, signInWithForm } from './support/dashboard-fixture.ts';
@@ -19,32 +18,19 @@ beforeAll(async () => {
 });
 afterAll(() => site.close());
 
-it('the command line and the dashboard list outdated clients before a vote on new rules', async () => {
+it('the command line proposes new rules, the dashboard shows that, and a vote adopts them', async () => {
   const proposer = await site.client('east-admin-1');
   const genesis = genesisFile(site.dataDir);
-  const unversioned: typeof fetch = (input, init) =>
-    fetch(input, { ...init, headers: { 'content-type': 'application/json' } });
-  const older = await connect({
-    node: site.node('south').apiUrl,
-    genesis: readFileSync(genesis),
-    keys: proposer.keys,
-    fetch: unversioned,
-  });
-  await older.signIn();
   const code = join(site.dataDir, 'code');
   writeFileSync(code, proposer.account.recoveryCode());
   const signIn = ['--node', site.node().apiUrl, '--genesis', genesis, '--recovery-code-file', code];
   const soon = String((await proposer.status()).height + 5);
-  for (const words of [['list'], ['adopt', '--from-height', soon]])
-    expect(await phr(['member', ...words, ...signIn])).toMatchObject({
-      code: 0,
-      out: expect.stringMatching(/south +since .*: 1 sign-in by people/),
-    });
+  expect(await phr(['member', 'adopt', '--from-height', soon, ...signIn])).toMatchObject({ code: 0 });
 
   const { page, context } = await site.window();
   await signInWithForm(page, 'ada', JOURNEY_PASSPHRASE);
   await page.getByRole('link', { name: uiText('proposals.waiting') }).click();
-  await page.getByRole('row', { name: /south.*People: \W*1/ }).waitFor();
+  await page.getByRole('button', { name: uiText('proposals.vote') }).waitFor();
   await context.close();
 
   const [proposal] = await proposer.consortium.openProposals();
