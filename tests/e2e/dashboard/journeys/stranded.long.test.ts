@@ -33,6 +33,7 @@ it('lets a suspended patient of a former member move, and be reinstated there', 
   await pia.chart().create({ resourceType: 'AllergyIntolerance', code: { text: 'Penicillin' } });
   await pia.account.addRecoveryCode();
   await nodes.administrators('north')[0].people.suspend(pia.keys.id);
+  const official = await time.administrator('east', 0);
   await removeNorth();
 
   const hers = await time.window('east');
@@ -47,7 +48,6 @@ it('lets a suspended patient of a former member move, and be reinstated there', 
   await hers.context().close();
 
   nodes.pass(3 * DAY_MS + 60_000);
-  const official = await time.administrator('east', 0);
   const office = await time.window('east');
   await signInToHome(office, official, 'administrator');
   await navigateAndWait(office, `/administrator/moves/${toHex(pia.keys.id)}`);
@@ -58,10 +58,11 @@ it('lets a suspended patient of a former member move, and be reinstated there', 
   await press(office, uiText('administrator.move.submit'));
   await see(office, uiText('administrator.move.done'));
 
-  const [administrator] = nodes.administrators('east');
+  const atEast = ({ keys }: typeof pia) => nodes.client(keys, 'east', { members: 'trust-node' });
+  const administrator = atEast(nodes.administrators('east')[0]);
   const home = nodes.keysOf('east').id;
   expect(await administrator.people.find(pia.keys.id)).toMatchObject({ status: 'suspended', home });
   await administrator.people.reinstate(pia.keys.id);
-  const { entries } = await nodes.client(pia.keys, 'east').chart().search({ type: 'AllergyIntolerance' });
+  const { entries } = await atEast(pia).chart().search({ type: 'AllergyIntolerance' });
   expect([entries.length, time.complaints]).toEqual([1, []]);
 });
