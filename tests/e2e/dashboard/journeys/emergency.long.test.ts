@@ -33,6 +33,8 @@ const LATEX = {
 
 beforeAll(async () => {
   time = await ClockFixture.openDistant('journey emergency', 24_700);
+  for (const at of ['north', 'east', 'south', 'west'])
+    await time.nodes.administrators(at)[0].identities.ensureKey();
   maria = await time.admit('maria', {
     role: 'patient',
     family: 'Keller',

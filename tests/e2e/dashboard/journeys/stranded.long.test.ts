@@ -5,7 +5,7 @@ import { toHex } from '#crypto';
 import { voteUntilDecided } from '../../../../scripts/devnet/commands/add-node.ts';
 import { pollUntilDefined } from '../../support/four-nodes.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
-import { inspect, see } from '../support/desk-steps.ts';
+import { fillIdentity, inspect, see } from '../support/desk-steps.ts';
 import { navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { uiText } from '../support/ui-text.ts';
 
@@ -29,6 +29,7 @@ async function removeNorth(): Promise<void> {
 
 it('lets a suspended patient of a former member move, and be reinstated there', async () => {
   const { nodes } = time;
+  for (const { name } of nodes.plan.nodes) await nodes.administrators(name)[0].identities.ensureKey();
   const pia = await time.admit('pia', { role: 'patient', family: 'Keller', given: 'Pia', at: 'north' });
   await pia.chart().create({ resourceType: 'AllergyIntolerance', code: { text: 'Penicillin' } });
   await pia.account.addRecoveryCode();
@@ -53,6 +54,7 @@ it('lets a suspended patient of a former member move, and be reinstated there', 
   await navigateAndWait(office, `/administrator/moves/${toHex(pia.keys.id)}`);
   await see(office, uiText('administrator.move.doubt'));
   await inspect(office, 'stranded-request');
+  await fillIdentity(office, 'Keller');
   await press(office, uiText('administrator.move.look'));
   await see(office, uiText('administrator.move.clear'));
   await press(office, uiText('administrator.move.submit'));
