@@ -28,11 +28,10 @@ function* cellsOf(
   for (const [name, value] of Object.entries(row)) {
     const path = [...parents, name];
     if (isObject(value) && path.length < DEPTH_MAX) yield* cellsOf(value, path);
-    else if (typeof value === 'string') yield [path, value];
+    else if (typeof value === 'string' || typeof value === 'boolean') yield [path, String(value)];
     // A JSON number has no thousands separator. Add a fourth decimal so that `1.250` cannot be misread as
     // having one.
     else if (typeof value === 'number') yield [path, String(value).replace(/\.\d{3}$/, '$&0')];
-    else if (typeof value === 'boolean') yield [path, String(value)];
     else if (
       isFlagList(value) &&
       parseHeading(path.filter((one) => !saysNothing(one)).join('.')).role === 'flag'
@@ -50,12 +49,14 @@ const flagTexts = (flag: unknown): unknown[] =>
 const isFlagList = (value: unknown): value is unknown[] =>
   Array.isArray(value) && value.length > 0 && value.every((one) => flagTexts(one).length > 0);
 
+const namesVitalSign = (key: string): boolean => isVitalRole(parseHeading(key).role);
+
 /** Builds a field's heading, with its parent keys as qualifiers, except for keys that only group values. */
 function headingOf(path: readonly string[], hasOwnTime: boolean): string {
   const name = path.at(-1) ?? '';
   const parents = path.slice(0, -1).filter((parent) => !saysNothing(parent));
   const { role } = parseHeading(name);
-  const isOfMeasure = parents.every((parent) => isVitalRole(parseHeading(parent).role));
+  const isOfMeasure = parents.every(namesVitalSign);
   const isPlanned = parents.some(hasPlannedWord);
   const standsAlone =
     ((role === 'time' || role === 'unit') && isOfMeasure) || (role === 'time' && !hasOwnTime && !isPlanned);
@@ -63,13 +64,6 @@ function headingOf(path: readonly string[], hasOwnTime: boolean): string {
   if (standsAlone && namesOtherEvent(remarked)) return remarked;
   return standsAlone ? name : [...parents, name].join('.');
 }
-
-/** The keys around a member, as far as they name a vital sign. */
-const measureAround = (path: readonly string[]): string =>
-  path
-    .slice(0, -1)
-    .filter((key) => isVitalRole(parseHeading(key).role))
-    .join('.');
 
 function* rowsOf(list: readonly JsonObject[], owner: StatedPerson | undefined): Generator<SourceRow> {
   const columns = new Map<string, { readonly path: readonly string[]; readonly index: number }>();
@@ -82,7 +76,7 @@ function* rowsOf(list: readonly JsonObject[], owner: StatedPerson | undefined): 
   const paths = [...columns.values()].map(({ path }) => path);
   const hasOwnTime = paths.some((path) => path.length === 1 && parseHeading(path[0] ?? '').role === 'time');
   const headings = paths.map((path) => headingOf(path, hasOwnTime));
-  const parents = paths.map(measureAround);
+  const parents = paths.map((path) => path.slice(0, -1).filter(namesVitalSign).join('.'));
   const nested = headings.filter((_, i) => parents[i]).map(parseHeading);
   yield { line: 1, fields: headings, ...(hasRole(nested, 'time', 'unit') && { parents }) };
   for (const [i, row] of list.entries()) {
