@@ -149,6 +149,8 @@ export class ImportForm {
     const { answer, key, choices } = question;
     const about = answer === 'people' ? choices : /^(?:columns|lines|units)$/.test(answer) ? [key] : [];
     const id = JSON.stringify([answer, ...about]);
-    if (!this.#questions.has(id)) this.#questions.set(id, question);
+    // A column that seemed only to group the rows may turn out to have a meaning.
+    const isBetter = question.code === 'column-unknown' && this.#questions.get(id)?.proposed === 'ignore';
+    if (!this.#questions.has(id) || (isBetter && question.proposed)) this.#questions.set(id, question);
   }
 }

@@ -89,6 +89,7 @@ function evidentMeaning(
     return 'blood pressure';
   if (areMost(cells, (cell) => /^[^\s@]+@[^\s@]+$/.test(cell))) return 'person';
   if (areMost(cells, titlesOtherSpecimen)) return 'specimen';
+  if (lacks('zone') && areMost(cells, (cell) => /^“?[+-]\d\d:\d\d”?$/.test(cell))) return 'time zone';
   if (lacks('test') && areMost([...new Set(cells)], namesTest)) return 'test name';
   if (lacks('unit') && areMost(cells, (cell) => cell.includes('/') && parseLabUnit(cell) !== undefined))
     return 'unit';
@@ -131,7 +132,7 @@ function proposalsFor(
   const numbers = free().filter((one) => holds(one, rows, isQuantity) && !parseTimeCell(one.text)?.date);
   const values = numbers.filter(({ words, isSummary }) => !isSummary && !/\bid$/.test(words));
   const pressures = values.filter(
-    ({ words }) => !hasMeasure(columns) || /bp|press|druck|sys|dia/.test(words),
+    ({ words }) => !hasMeasure(columns) || /bp|press|druck|sys|dia|^(?:upper|lower)$/.test(words),
   );
   const upper = systolicAmong(pressures, rows);
   const [, lower, next] = upper ? columns.slice(upper.index) : [];

@@ -80,8 +80,7 @@ export class RowTimeReader {
     row.take(date);
     row.take(clock);
     if (meridiem && /^(?:am|pm)$/.test(parseMeridiem(row.peek(meridiem)) ?? '')) row.take(meridiem);
-    const { zone } = this.#layout.at;
-    if (zone && parseZoneName(row.peek(zone)) !== undefined) row.take(zone);
+    if (zoneIn(row, this.#layout.at) !== undefined) row.take(this.#layout.at.zone);
   }
 
   /** The columns that date a row; undefined if it has no date. */
@@ -158,7 +157,7 @@ export class RowTimeReader {
     if (time.zone !== undefined || time.clock === undefined) return time;
     const { at, format, order, nowMs } = this.#layout;
     const fixed = this.#source.clock?.zone ?? this.#source.date?.zone ?? parseTimeZone(format?.zone ?? '');
-    const place = parseZoneName(row.peek(at.zone));
+    const place = zoneIn(row, at);
     const zone = fixed ?? place;
     if (zone === undefined) return time;
     if (fixed === undefined || typeof place !== 'number') return { ...time, zone };
@@ -168,6 +167,10 @@ export class RowTimeReader {
     return { ...parseTimeCell(local), zone: place };
   }
 }
+
+/** A row's zone. Earlier releases ignored one in quotation marks, so it counts only once the user has named its column. */
+const zoneIn = (row: TableRow, { zone }: TableLayout['at']) =>
+  parseZoneName(zone?.answer ? row.peek(zone).replaceAll(/[“”]/g, '') : row.peek(zone));
 
 /** Applies AM, PM or evening to a time. Returns undefined if the time contradicts it. */
 function inHalf(clock: Clock, half: Meridiem): Clock | undefined {

@@ -627,6 +627,19 @@ it.each<[string, string, string[], object?]>([
     `Date,BP,Category|${DAY},150/95,Hypertension Stage 2|${NEXT},125/75,Elevated`,
     ['150/95', `125/75 ${NEXT}`],
   ],
+  ['an unread column of offsets', `Time,Pulse,tzOffset|${DAY} 07:49,60,-04:00`, ['time zone?']],
+  ['offsets in quotation marks', `Time,Pulse,tzOffset|${DAY} 07:49,60,“-04:00”`, ['time zone?']],
+  [
+    'offsets in quotation marks, once their column is named',
+    `Time,Pulse,tzOffset|${DAY} 07:49,60,“-04:00”`,
+    [`60 ${DAY}T07:49:00-04:00`],
+    { columns: { tzOffset: 'time zone' } },
+  ],
+  [
+    'an upper and a lower pressure whose values recur',
+    `Date,upper,lower,Pulse|${DAY},146,83,71|${DAY},131,83,68|${NEXT},146,79,73`,
+    ['systolic?', 'diastolic?'],
+  ],
 ])('reads or asks about %s', async (_, table, expected, answers) => {
   const form = new ImportForm();
   const items = await Array.fromAsync(parse(table, { form, ...answers })).catch(() => []);
