@@ -116,7 +116,7 @@ it('falls back to single requests for members without the batch protocol', async
 
 it('refuses malformed and oversized requests', async () => {
   const tooMany = Array.from({ length: BATCH_LINKS_MAX + 1 }, () => randomBlock(1).cid);
-  const noise = await fc.sample(fc.uint8Array({ minLength: 1, maxLength: 80 }), 20);
+  const noise = await fc.sample(fc.uint8Array({ minLength: 1, maxLength: 80 }), { numRuns: 20 });
   for (const request of [encode([]), encode(['link']), encode(tooMany), ...noise])
     await expect(ask(request)).rejects.toMatchObject({ remoteCode: 'malformed' });
 });

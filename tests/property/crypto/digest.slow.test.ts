@@ -35,7 +35,7 @@ describe("the node's SHA-256 implementation", () => {
   });
 
   it('gives the same tagged hashes as the browser implementation, as used for ids, links and state keys', async () => {
-    const lists = await fc.sample(parts, 300);
+    const lists = await fc.sample(parts, { numRuns: 300 });
     const [native, browser] = [nodeSha256, nobleSha256].map((implementation) => {
       useSha256(implementation);
       return lists.map((list) => hash(DOMAIN.stateKey, ...list));

@@ -117,7 +117,8 @@ describe('chart.viewShare', () => {
       includeNew: fc.boolean(),
       purpose: fc.constantFrom('TREAT', 'HRESCH'),
     });
-    for (const scope of await fc.sample(scopes, byTier(1, 8))) await scene.compare(scene.own, scope);
+    for (const scope of await fc.sample(scopes, { numRuns: byTier(1, 8) }))
+      await scene.compare(scene.own, scope);
   });
 
   it("equals the colleague's chart with extracts and with refiled records of release 0.4.0", async () => {
