@@ -31,7 +31,7 @@ import { chartPath, showsBanner, type ChartLocation } from './chart-location.ts'
 import { FilteredRecords, RecordList } from './record-list.tsx';
 import { RecordAccessGuard } from './access-guard.tsx';
 import { UnopenedNote } from './unopened-note.tsx';
-import { useLatest, type Latest } from './measurements/use-latest.ts';
+import { useBeforeOlderValues, useLatest, type Latest } from './measurements/use-latest.ts';
 import { Vitals } from './measurements/vitals.tsx';
 import { OverviewDetails } from './overview-details.tsx';
 import { PersonalDetails } from './personal-details.tsx';
@@ -323,6 +323,7 @@ function Overview({ chart, categories, keyInformation, latest, appointments, onC
     { ...chartRef, record: lastNote ?? '', isExcerpt: true },
     lastNote !== undefined,
   );
+  useBeforeOlderValues(latest, lastNote !== undefined && note.kind === 'loading');
   const view = latest.state.kind === 'ready' ? latest.state.value : undefined;
   const isUnshared = (list: 'vitals' | 'results'): boolean =>
     isShared && !view?.periods?.[list].shared?.length && view?.[list].length === 0;

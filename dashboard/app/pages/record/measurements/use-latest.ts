@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useCall, type CallState } from '../../../state/use-call.ts';
 import type { LatestView } from '../../../worker/record/measurements/latest.ts';
 import type { ChartRef } from '../../../worker/record/resolve-access.ts';
@@ -9,6 +9,8 @@ export interface Latest {
   /** The wider reading, while it is loading or if it has failed. */
   wider: CallState<LatestView> | undefined;
   openAll: () => void;
+  /** Keeps the search for older values from starting, until the returned function is called. */
+  hold: () => () => void;
 }
 
 const hasEnded = (state: CallState<unknown>): boolean =>
@@ -32,9 +34,27 @@ export function useLatest(chartRef: ChartRef, first: CallState<unknown>, isWante
     { ...chartRef, isRecent: true },
     isWanted && anyAge.kind !== 'ready' && !isWidest,
   );
-  if (!mayWiden && recent.kind === 'ready' && hasEnded(recent) && hasEnded(first)) setMayWiden(true);
-  const openAll = (): void => setWhole(true);
-  if (isWidest) return { state: whole, wider: undefined, openAll };
-  if (anyAge.kind === 'ready') return { state: anyAge, wider: isWhole ? whole : undefined, openAll };
-  return { state: recent, wider: anyAge, openAll };
+  const holds = useRef(0);
+  const [, setReleases] = useState(0);
+  // An effect, because a part of the screen that appears in this render takes its hold in a layout effect.
+  useEffect(() => {
+    if (holds.current === 0 && recent.kind === 'ready' && hasEnded(recent) && hasEnded(first))
+      setMayWiden(true);
+  });
+  const hold = (): (() => void) => {
+    holds.current += 1;
+    return () => {
+      holds.current -= 1;
+      setReleases((count) => count + 1);
+    };
+  };
+  const actions = { openAll: (): void => setWhole(true), hold };
+  if (isWidest) return { state: whole, wider: undefined, ...actions };
+  if (anyAge.kind === 'ready') return { state: anyAge, wider: isWhole ? whole : undefined, ...actions };
+  return { state: recent, wider: anyAge, ...actions };
+}
+
+/** The search for older values occupies the worker for seconds, so it waits for this part of the first screen. */
+export function useBeforeOlderValues({ hold }: Latest, isLoading: boolean): void {
+  useLayoutEffect(() => (isLoading ? hold() : undefined), [isLoading]);
 }
