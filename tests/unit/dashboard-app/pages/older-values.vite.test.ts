@@ -1,6 +1,7 @@
 // @vitest-environment happy-dom
 import { h } from 'preact';
 import { expect, it } from 'vitest';
+import { TabShown } from '../../../../dashboard/app/design/tab-shown.ts';
 import {
   useBeforeOlderValues,
   useLatest,
@@ -16,10 +17,11 @@ function Note({ latest, isLoading }) {
 
 function Screen({ kind, note }) {
   const latest = useLatest({ patient: '0a' }, { kind });
-  return note && h(Note, { latest, isLoading: note === 'loading' });
+  const shown = note && h(Note, { latest, isLoading: note !== 'ready' });
+  return h(TabShown.Provider, { value: note !== 'hidden' }, shown);
 }
 
-it.each(['ready', null])('looks for older values only once the last note is %s', async (note) => {
+it.each(['ready', 'hidden', null])('looks for older values only once the last note is %s', async (note) => {
   worker.answer(CALL, {});
   await signIn({ role: 'doctor', state: 'active' });
   const { update } = await show(Screen, { kind: 'loading', note: null });

@@ -1,4 +1,5 @@
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useContext, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { TabShown } from '../../../design/tab-shown.ts';
 import { useCall, type CallState } from '../../../state/use-call.ts';
 import type { LatestView } from '../../../worker/record/measurements/latest.ts';
 import type { ChartRef } from '../../../worker/record/resolve-access.ts';
@@ -56,5 +57,7 @@ export function useLatest(chartRef: ChartRef, first: CallState<unknown>, isWante
 
 /** The search for older values occupies the worker for seconds, so it waits for this part of the first screen. */
 export function useBeforeOlderValues({ hold }: Latest, isLoading: boolean): void {
-  useLayoutEffect(() => (isLoading ? hold() : undefined), [isLoading]);
+  // A hidden tab does not repeat its calls, so one may stay loading.
+  const isAwaited = useContext(TabShown) && isLoading;
+  useLayoutEffect(() => (isAwaited ? hold() : undefined), [isAwaited]);
 }
