@@ -6,7 +6,6 @@ import { readNotices } from '#consensus/ledger';
 import { emptyProfile } from '#client/sdk';
 import { outcomeOf, World } from '../../../sim/lifetimes/world.ts';
 import { hour, message, msh, obr, obx, pid } from '../../servers/hl7/messages.ts';
-import { plantedWords } from '../../sdk/support/planted-words.ts';
 import { callsIn } from './as-person.ts';
 
 let world: World;
@@ -403,7 +402,8 @@ it('public.about.habit.text', async () => {
   await world.write('alice', 'condition', 'zqgout');
   const mailed = await world.write('pat', 'urgent', 'zqagain');
   const { chain, blocks } = world.network;
-  soft(plantedWords([...chain.map(({ block }) => block), ...blocks.values()])).toEqual([]);
+  const stored = Buffer.concat([...chain.map(({ block }) => block), ...blocks.values()]);
+  soft(['zqlatex', 'zqpulse', 'zqgout', 'zqagain'].filter((word) => stored.includes(word))).toEqual([]);
 
   // Institution 3 has nothing to do with her.
   const { entries } = await world.administrator(3).chain.events({ limit: 50 });
