@@ -1,4 +1,4 @@
-/** Searches for test words, which are `zq` and at least three letters. Shorter ones occur in random bytes. */
+/** Searches for test words, which start with `zq`. */
 
 /**
  * Every file that a record has referred to, so that its parts are still searched after that record is erased.
@@ -18,7 +18,7 @@ export function plantedWords(contents) {
     .map(textOf)
     .join(' ')
     .replaceAll(/"data": ?"([^"]*)"/g, (_, data) => ` ${atob(data)} `);
-  return [...new Set(text.match(/(?<=\bzq)[a-z]{3,}\b/g))].toSorted((a, b) => a.localeCompare(b));
+  return [...new Set(text.match(/(?<=\bzq)[a-z]+\b/g))].toSorted((a, b) => a.localeCompare(b));
 }
 
 /**
