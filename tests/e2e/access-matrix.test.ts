@@ -197,6 +197,7 @@ const MATRIX: Record<string, readonly string[] | Record<string, Variant>> = {
   'GET /identity/key': ACTIVE,
   'GET /identity/emergency-searches': ['auditor'],
   'GET /identity/untagged': ['administrator'],
+  'GET /identity/untagged/count': ['administrator'],
   'POST /identity/evaluations': {
     'about a patient': {
       allowed: ['administrator'],

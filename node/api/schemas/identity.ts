@@ -56,3 +56,6 @@ export const untaggedPatientsSchema = z.object({
   /** Those of them who are findable, and wait for a decision about a match. */
   checked: z.optional(z.array(hex32).check(z.maxLength(IDENTITY_LIST_MAX))),
 });
+
+/** The length of that list, which ends at `IDENTITY_LIST_MAX`. */
+export const untaggedCountSchema = z.object({ count: integer });

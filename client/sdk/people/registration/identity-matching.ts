@@ -133,6 +133,11 @@ export class Identities {
   }
 
   /** @internal */
+  async countWaiting(options: CallOptions = {}): Promise<number> {
+    return await (await loadWaiting()).countWaitingChecks(this.#connection, options);
+  }
+
+  /** @internal */
   async listWaiting(options: CallOptions = {}): Promise<WaitingCheck[]> {
     return await (await loadWaiting()).listWaitingChecks(this.#connection, options);
   }

@@ -2,7 +2,7 @@
 import { HOUR_MS, MINUTE_MS } from '#base';
 import { equalBytes, fromHex } from '#crypto';
 import { IDENTIFIERS_MAX, RULES, rulesAt } from '#consensus/ledger';
-import { ClientError, untaggedPatientsSchema } from '#node/api';
+import { ClientError, untaggedCountSchema, untaggedPatientsSchema } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
@@ -31,6 +31,9 @@ export interface WaitingCheck {
 export interface FinishedCheck extends ProfileCheck {
   readonly isSaved: boolean;
 }
+
+export const countWaitingChecks = async ({ api }: Connection, options: CallOptions): Promise<number> =>
+  (await api.get('/identity/untagged/count', untaggedCountSchema, options)).count;
 
 export async function listWaitingChecks({ api }: Connection, options: CallOptions): Promise<WaitingCheck[]> {
   const { patients, checked } = await api.get('/identity/untagged', untaggedPatientsSchema, options);

@@ -48,7 +48,9 @@ export function Page() {
               {now.untagged === 0 ? null : (
                 <Notice
                   tone="wait"
-                  title={t('administrator.untagged.count', { number: numberText(now.untagged) })}
+                  title={t('administrator.untagged.count', {
+                    number: numberText(now.untagged) + (now.mayHaveMoreUntagged ? '+' : ''),
+                  })}
                 >
                   <Link to="/administrator/people/duplicate-checks">{t('administrator.untagged.open')}</Link>
                 </Notice>

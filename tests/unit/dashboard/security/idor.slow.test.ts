@@ -228,6 +228,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'GET /refusals': { ...nobodys('GET /refusals'), isByAsker: true },
   'GET /identity/emergency-searches': { ...nobodys('GET /identity/emergency-searches'), isByAsker: true },
   'GET /identity/untagged': { ...nobodys('GET /identity/untagged'), isByAsker: true },
+  'GET /identity/untagged/count': { ...nobodys('GET /identity/untagged/count'), isByAsker: true },
   'GET /identity/key': nobodys('GET /identity/key'),
   'POST /identity/evaluations': {
     ask: ({ person }) => {
