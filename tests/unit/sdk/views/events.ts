@@ -10,7 +10,7 @@ import { Tab } from './tab.ts';
 import { resourceRecord } from '#client/sdk';
 import { DAMAGE, Forger } from '../../../sim/faulty-writer/forge.ts';
 import { Random } from '../../../sim/consensus/random.ts';
-import { eraseEntry } from '../support/erasure.ts';
+import { passErasureWait } from '../support/erasure.ts';
 
 /** What an act is given. It is the same when the act is repeated. */
 export interface Submission {
@@ -157,7 +157,8 @@ async function pull({ client, world }: Tab, ...versions: Sent[]): Promise<void> 
       meta: { lastUpdated: date },
     })),
   );
-  confirm(problems.length === 0);
+  // This source forgets what it sent in earlier rows.
+  confirm(problems.every(({ reason }) => reason === 'not-at-source'));
 }
 
 const stopped = ({ before }: Submission): Entry => ({ ...before!, isEnded: true });
@@ -258,7 +259,13 @@ const erases = (follows: Event): Event => ({
   does: `erases ${follows.kind}`,
   kind: follows.kind,
   follows,
-  act: ({ chart, world }, { before }) => eraseEntry(world.network, chart, before!.record),
+  async act({ chart, world }, { before }) {
+    if ((await chart.erase(before!.record)).waiting.length === 0) return;
+    passErasureWait(world.network);
+    // The emergency has ended meanwhile.
+    await world.emergency('erik');
+    await chart.erase(before!.record);
+  },
   effect: () => undefined,
 });
 
