@@ -4,5 +4,7 @@ import { exceededLimit, limitText, RECORDS_ERROR_TEXTS, type RecordsError } from
 export function explainRecordsError(error: Pick<RecordsError, 'code' | 'facts'>): string {
   const [meaning, action] = RECORDS_ERROR_TEXTS[error.code];
   const { limit } = exceededLimit(error);
-  return `${limit === undefined ? meaning : `The file ${limitText(limit)}.`} ${action}`;
+  const { lines } = error.facts;
+  const where = error.code === 'resembles-removed' ? ` Lines: ${lines}.` : '';
+  return `${limit === undefined ? meaning : `The file ${limitText(limit)}.`}${where} ${action}`;
 }

@@ -7,6 +7,7 @@ import {
   ClientError,
   readLastImport,
   type Chart,
+  type ImportOptions,
   type ImportReport,
   type LateEntriesResult,
   type PhrClient,
@@ -35,12 +36,15 @@ import { formatImportProgress, formatImportReport, reportJson } from './report.t
 import { journalsOf, openJournalFile } from './undo-journal.ts';
 import { undoFiles } from './undo.ts';
 
+export const ALIKE_ROWS = ['same', 'new'] as const;
+
 interface FileImport {
   readonly chart: Chart;
   readonly memory: AnswerMemory;
   readonly patientId: string;
   readonly file: ImportInputFile;
   readonly isAlone: boolean;
+  readonly alikeRows?: ImportOptions['alikeRows'];
   readonly onReport?: ((report: ImportReport) => void) | undefined;
 }
 
@@ -125,6 +129,13 @@ async function storeOrReplace(
     if (error instanceof RecordsError && ['somebody-else', 'table-unclear'].includes(error.code))
       await noteEarlierImport(args, one);
     const ask = askerOf(args);
+    if (ask && error instanceof RecordsError && error.code === 'resembles-removed') {
+      const reply = await ask(
+        `Rows of ${file.name} may be erased or withheld readings, with another date or test. Lines: ${error.facts['lines']}. Are they the same readings, or new ones? [same/new] `,
+      );
+      const alikeRows = ALIKE_ROWS.find((one) => one === reply.trim().toLowerCase());
+      if (alikeRows) return await storeOrReplace(args, { ...one, alikeRows }, reading, checkpoint);
+    }
     if (!ask || !isReadDifferently(error)) throw error;
     const reply = await ask(
       `An earlier import of ${file.name} read some rows in another way. Undo it, and store these instead? Erased entries stay erased, and withheld ones withheld. [y/N] `,
@@ -173,7 +184,7 @@ async function findLateEntries({ io }: CommandArgs, chart: Chart): Promise<Parti
 
 async function store(
   args: CommandArgs,
-  { chart, patientId, file, isAlone, onReport }: FileImport,
+  { chart, patientId, file, isAlone, alikeRows, onReport }: FileImport,
   { init: answered, people }: FileReading,
   checkpoint: Checkpoint | undefined,
 ): Promise<ImportReport> {
@@ -194,6 +205,7 @@ async function store(
       member: file.member,
       surveyedPeople: people,
       labels: labelsOption(options),
+      alikeRows: alikeRows ?? options.choice('alike-rows', ALIKE_ROWS),
       keepsEarlier: options.flag('keep-earlier'),
       ...(options.flag('restore-erased') && { isRestoring: true }),
       patienceMs: retryTimeoutOption(options),

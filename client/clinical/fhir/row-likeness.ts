@@ -76,18 +76,49 @@ export const ownTraces = (reading: RowReading): [RowTrace, ...RowTrace[]] => [
     : []),
 ];
 
+/** A vital sign is stored in its standard unit. */
+const asStored = (values: readonly string[], signs: typeof MEASURED): string[] =>
+  signs
+    .flatMap((sign) =>
+      commonUnits(sign).flatMap((unit) => values.map((one) => convertUnit(Number(one), unit, sign.ucum))),
+    )
+    .filter(Number.isFinite)
+    .map(String);
+
+export const withDayAndMonthExchanged = (time: string): string =>
+  time.replace(/^(\d{4})-(\d\d)-(0\d|1[0-2])/, '$1-$3-$2');
+
+/** What is left of a reading whatever test and time of day it is given: its day, with each of its numbers. */
+export const dayTraces = ({ category, time, value }: Omit<RowReading, 'statement' | 'test'>): RowTrace[] =>
+  value.split(/(?<=\d)\/(?=\d)/).map((one) => ({
+    text: `${time.slice(0, 10)}  ${one}`,
+    category,
+    month: time.slice(0, 7),
+    isWeak: true,
+  }));
+
+/** The traces by which an erased or withheld reading is found. One without a value says that its day has such a reading. */
+export const decidedTraces = (reading: RowReading): [RowTrace, ...RowTrace[]] => [
+  traceOf(reading, false),
+  ...dayTraces(reading),
+  ...dayTraces({ ...reading, value: '' }),
+];
+
+/** The values that a reading's own cell would have given as any test, in any unit. */
+export function possibleValues({ value }: RowReading, cell = ''): string[] {
+  const written = cell === '' ? [] : valuesIn(cell);
+  return [...new Set([value, ...written, ...asStored(written, MEASURED)])];
+}
+
 /**
  * The traces that other readings of a reading's row would have.
  * @param cells the cell of its value, and those that were not read
  */
 export function possibleTraces(reading: RowReading, cells: readonly string[]): RowTrace[] {
-  const written = cells.flatMap(valuesIn);
-  // A vital sign is stored in its standard unit.
-  const converted = MEASURED.filter(({ display }) => stemOf(display) === reading.test).flatMap((sign) =>
-    commonUnits(sign).flatMap((unit) => written.map((one) => convertUnit(Number(one), unit, sign.ucum))),
-  );
-  const values = new Set([reading.value, ...written, ...converted.filter(Number.isFinite).map(String)]);
-  const exchanged = reading.time.replace(/^(\d{4})-(\d\d)-(0\d|1[0-2])/, '$1-$3-$2');
+  const written = cells.filter(Boolean).flatMap(valuesIn);
+  const signs = MEASURED.filter(({ display }) => stemOf(display) === reading.test);
+  const values = new Set([reading.value, ...written, ...asStored(written, signs)]);
+  const exchanged = withDayAndMonthExchanged(reading.time);
   const own = [reading.value, ...valuesIn(cells[0] ?? '')];
   return [...values].flatMap((value) => [
     // An unread cell may well be the value of another measure.

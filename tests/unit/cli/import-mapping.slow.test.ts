@@ -153,6 +153,24 @@ it('offers to undo an import that an answer shows to be wrong, and tells a scrip
   expect(await values()).toEqual([70]);
 });
 
+it.each<[string, Flags, number[]]>([
+  ['the same, at a terminal', { replies: ['', 'same'] }, [62]],
+  ['the same, in a script', { 'alike-rows': 'same' }, [62]],
+  ['new', { 'alike-rows': 'new' }, [61, 62]],
+])('stops at a row that may be an erased one, until it is said to be %s', async (_, answer, expected) => {
+  const { maria, write, run, values } = await setUp();
+  const chart = maria.chart();
+  await chart.import(new File([csv('Date,Pulse', '1 March,61')], 'old.csv'), { year: 2025 });
+  await chart.erase((await chart.search({ type: 'Observation' })).entries[0]);
+  write('a.csv', csv('Date,Pulse', '2026-03-01,61', '2026-03-02,62'));
+  expect((await run('a.csv')).outcome).toBe('resembles-removed');
+  const declined = await run('a.csv', { replies: [] });
+  expect(declined).toEqual({ outcome: 'resembles-removed', text: expect.stringContaining('Lines: 2.') });
+  expect(await values()).toEqual([]);
+  await run('a.csv', answer);
+  expect(await values()).toEqual(expected);
+});
+
 it('keeps a heading from running as a command when its option is pasted', () => {
   expect(optionFor({ answer: 'columns', key: `$(id) it's` }, 'ignore')).toBe(
     String.raw`--column '$(id) it'\''s=ignore'`,

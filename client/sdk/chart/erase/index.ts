@@ -9,5 +9,6 @@ export {
   requireSummariesReplaceable,
 } from './erase.ts';
 export { passOnLines } from '../../writing/withholding/withheld-lines.ts';
+export { eraseMarkingRows } from './markers.ts';
 export { findNeededParts } from './needed-parts.ts';
 export { planErasure } from './plan.ts';

@@ -6,9 +6,9 @@ import { equalBytes, utf8 } from '#crypto';
 import {
   attachmentsIn,
   binaryContents,
+  decidedTraces,
   erasureMarkerOf,
   isHl7Original,
-  ownTraces,
   rowReadingOf,
   servedMarkerOf,
   writeMarkerOf,
@@ -16,7 +16,8 @@ import {
   type RowTrace,
   type StoredForm,
 } from '#client/clinical';
-import type { CallOptions } from '../../network/transport/call-options.ts';
+import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
+import { bestEffort } from '../../reading/emergency/summary-updater.ts';
 import type { EntryCopy } from '../../reading/entries/entry-copies.ts';
 import { inlineKeyword } from '../../records/files/manifest.ts';
 import { ERASED_KEYWORD, FILE_PART_KEYWORD } from '../../records/search/tag-match.ts';
@@ -72,8 +73,31 @@ export const rowMarkerOf = (
 
 export function rowMarkersOf(record: OpenedRecord, decision: string): StoredForm[] {
   const reading = rowReadingOf(parseRecordResource(record));
-  const traces = reading ? ownTraces(reading) : [];
-  return traces.flatMap((trace) => [trace, { ...trace, text: '' }].map((one) => rowMarkerOf(one, decision)));
+  if (reading === undefined) return [];
+  const traces = decidedTraces(reading);
+  return [...traces, { ...traces[0], text: '' }].map((one) => rowMarkerOf(one, decision));
+}
+
+/** Erases exactly these records. Their markers come afterwards, because the ledger may refuse the erasure. */
+export async function eraseMarkingRows<T>(
+  context: ErasureContext,
+  ids: readonly Uint8Array[],
+  erase: () => Promise<T>,
+  given: CallOptions,
+): Promise<T> {
+  const { records } = context;
+  const { onProgress: _progress, ...options } = unlogged(given);
+  const markers: StoredForm[] = [];
+  const find = async (): Promise<void> => {
+    const { hits } = await records.find({ keywords: ['type:Observation'], isByPeople: true }, options);
+    const going = hits.filter(({ recordId }) => ids.some((id) => equalBytes(id, recordId)));
+    for (const one of await records.openReadable(going, options))
+      markers.push(...rowMarkersOf(one, 'erased'));
+  };
+  await bestEffort(find());
+  const erased = await erase();
+  await bestEffort(leaveMarkers(context, markers, options));
+  return erased;
 }
 
 export async function leaveMarkers(

@@ -3,7 +3,7 @@
  * edited or renamed file. A likeness only stops the import until somebody has decided.
  */
 import { toHex } from '#crypto';
-import { ownTraces, rowReadingOf } from '#client/clinical';
+import { ownTraces, possibleTraces, rowReadingOf } from '#client/clinical';
 import { unlogged, type CallOptions } from '../../network/transport/call-options.ts';
 import type { ChartRecords } from '../../reading/entries/chart-records.ts';
 import { isReplaced, oldestFirst, parseRecordResource } from '../../records/store/versions.ts';
@@ -29,7 +29,7 @@ export async function findResembling(
 ): Promise<string[]> {
   if (fresh.length === 0) return [];
   const options = unlogged(given);
-  const traces = fresh.flatMap((row) => row.traces);
+  const traces = fresh.flatMap(({ reading, cells }) => possibleTraces(reading, cells.values));
   const months = [...new Set(traces.map(({ month }) => month))].slice(0, MONTHS_MAX);
   const categories = [...new Set(traces.map(({ category }) => category))];
   const query = { categories, months, keywords: ['type:Observation'], isByPeople: true };

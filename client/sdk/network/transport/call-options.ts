@@ -37,6 +37,8 @@ export interface CallOptions {
   readonly reports?: 'now' | 'later' | 'openings' | 'on-disclosure';
   /** Set by a merge, which reads each record for itself, and writes copies that were screened before. @internal */
   readonly isMerging?: boolean;
+  /** Set by the undo of an import, whose rows the next import may store again. @internal */
+  readonly isUndoing?: boolean;
   /** Makes a search check all unindexed records at once, for a process that will not search again. @internal */
   readonly isExhaustive?: boolean;
   /**

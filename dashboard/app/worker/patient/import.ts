@@ -8,6 +8,7 @@ import {
   loadUndo,
   readLastImport,
   type ImportFolder,
+  type ImportOptions,
   type ImportProgress,
   type ImportReport,
   type PhrClient,
@@ -46,10 +47,9 @@ export interface BrowserImportOverview extends ImportOverview {
   earlier?: LastImport & { isSameFile: boolean };
 }
 
-export interface ImportInput extends ImportPreviewInput {
+export interface ImportInput extends ImportPreviewInput, Pick<ImportOptions, 'keepsEarlier' | 'alikeRows'> {
   /** The report of a paused import of the same file. */
   resume?: BrowserImportReport;
-  keepsEarlier?: boolean;
 }
 
 export interface LastImport extends ImportRef {
@@ -115,7 +115,7 @@ async function earlierImport(
 /** Imports a file. A pause or a truncated file is not an error: the report says what was stored. */
 export async function importFile(
   context: WorkerContext,
-  { patient, file, answers = {}, resume, asDocument = false, keepsEarlier = false }: ImportInput,
+  { patient, file, answers = {}, resume, asDocument = false, keepsEarlier = false, alikeRows }: ImportInput,
 ): Promise<BrowserImportReport> {
   const access = await requireWriteAccess(context, patient);
   const [{ client }, { signal }, { name }] = [access, context, file];
@@ -137,6 +137,7 @@ export async function importFile(
       ...storage,
       asDocument,
       keepsEarlier,
+      alikeRows,
       resume,
       signal,
       onProgress,

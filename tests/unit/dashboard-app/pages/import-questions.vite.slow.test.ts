@@ -128,6 +128,20 @@ it('offers to undo an earlier import only once it proves to be read differently'
   expect(worker.inputs('patient.undoBrowserImport')).toEqual([earlier]);
 });
 
+it.each(['same', 'new'] as const)(
+  'asks about rows that resemble erased ones, which may be %s',
+  async (alikeRows) => {
+    worker.fail('patient.importFile', 'resembles-removed');
+    await open(() => ({ records: 2 }));
+    await submit();
+    await press(t(`patient.import.alike.${alikeRows}`));
+    const answers = worker
+      .inputs('patient.importFile')
+      .map((input) => (input as { alikeRows?: string }).alikeRows);
+    expect(answers).toEqual([undefined, alikeRows]);
+  },
+);
+
 it('has words for every meaning that is no vital sign', () => {
   const isVital = (meaning: string): boolean =>
     meaning === 'blood pressure' || typeof columnRoleFor(meaning) === 'object';

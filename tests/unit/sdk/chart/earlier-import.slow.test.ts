@@ -197,16 +197,8 @@ describe('a misread table that comes back under another name, with another journ
 
   const MISREADINGS: [string, string, ImportOptions, string, ImportOptions][] = [
     ['zone', timed, inZone('east'), timed, inZone('west')],
-    ['order of dates', open, { dateOrder: 'mdy' }, weights('Day,Weight (kg)', (d) => `2026-04-0${d}`), {}],
     ['unit', bare, { units: [{ unit: 'kg' }] }, bare.replace('Weight', 'Weight (lb)'), {}],
     ['decimal mark', marked, { decimalMark: '.' }, marked, { decimalMark: ',' }],
-    [
-      'measure',
-      timed.replace('Weight (kg)', 'Reading'),
-      { zone: 'UTC', columns: { Reading: 'heart rate' } },
-      timed,
-      { zone: 'UTC' },
-    ],
     [
       'specimen',
       rows('Date,Test,Result', ...words),
@@ -223,17 +215,63 @@ describe('a misread table that comes back under another name, with another journ
     ],
   ];
 
+  const yearless = weights('Date,Weight (kg)', (day) => `${day} March`);
+  const plain = weights('Date,Weight (kg)', (day) => `2026-03-0${day}`);
+  const unnamed = plain.replace('Weight (kg)', 'Reading');
+  const twoDates = weights('Date,Seen,Weight (kg)', (day) => `2026-03-0${day},2${day}/05/2026 09:00`);
+  const named = rows('Date,Test,Result', ...words);
+  /** These may also be chance. The last member says whether the earlier rows stop the import while they are stored. */
+  const DOUBTFUL: [string, string, ImportOptions, string, ImportOptions, boolean][] = [
+    [
+      'order of dates',
+      open,
+      { dateOrder: 'mdy' },
+      weights('Day,Weight (kg)', (d) => `2026-04-0${d}`),
+      {},
+      true,
+    ],
+    [
+      'measure',
+      timed.replace('Weight (kg)', 'Reading'),
+      { zone: 'UTC', columns: { Reading: 'heart rate' } },
+      timed,
+      { zone: 'UTC' },
+      true,
+    ],
+    ['year', yearless, { year: 2025 }, yearless, { year: 2026 }, false],
+    ['year, which the file now states', yearless, { year: 2025 }, plain, {}, false],
+    [
+      'column of dates',
+      twoDates,
+      { zone: 'UTC', columns: { Date: 'ignore', Seen: 'time' } },
+      twoDates,
+      { columns: { Seen: 'ignore' } },
+      false,
+    ],
+    ['measure, without a time', unnamed, { columns: { Reading: 'heart rate' } }, plain, {}, false],
+    [
+      'measure and unit',
+      plain.replace('kg', 'lb'),
+      {},
+      unnamed,
+      { columns: { Reading: 'heart rate' } },
+      false,
+    ],
+    ['test', named, {}, named.replaceAll(/HIV|Lipase|TSH/g, 'Other $&'), {}, false],
+  ];
+
   /** Imports a table of three readings, erases the first and withholds the second. */
-  async function misread(table: string, answers: ImportOptions, release?: '0.10.0') {
+  async function misread(table: string, answers: ImportOptions, way?: '0.10.0' | 'later') {
     const { network, maria, bob } = await openClinic();
     const [chart, journal] = [maria.chart(), newJournal()];
-    const importer = release ? (await releasedClientOf(release, network, maria.keys)).chart() : chart;
+    const importer = way === '0.10.0' ? (await releasedClientOf(way, network, maria.keys)).chart() : chart;
     await importer.import(new File([table], 'first.csv'), { ...answers, journal });
     const listed = async (reader: Chart): Promise<string[]> =>
       (await reader.search({ type: 'Observation' })).entries.map(({ id }) => toHex(id));
     const stored = await listed(chart);
     const [first, second] = journal.read().filter((line) => stored.includes(line));
-    await chart.erase(fromHex(first));
+    if (way === 'later') await maria.erasure.erase(maria.keys.id, [fromHex(first)], { summary: way });
+    else await chart.erase(fromHex(first));
     await chart.withhold(fromHex(second));
     const terms = { delegate: bob.keys.id, categories: CATEGORIES, expiresAtMs: network.timeMs + DAY_MS };
     const share = () => network.client(maria.keys).chart().share(terms);
@@ -266,6 +304,59 @@ describe('a misread table that comes back under another name, with another journ
     },
   );
 
+  it.each(DOUBTFUL)(
+    'asks, and then keeps its decisions, if it had the wrong %s',
+    async (_, table, wrong, edited, right, isStopped) => {
+      const { undo, again, counts } = await misread(table, wrong);
+      const question = { code: 'resembles-removed', facts: { lines: '2, 3' } };
+      await expect(again(edited, right)).rejects.toMatchObject(
+        isStopped ? { code: 'resembles-stored' } : question,
+      );
+      await undo();
+      await expect(again(edited, right)).rejects.toMatchObject(question);
+      const { skipped } = await again(edited, { ...right, alikeRows: 'same' });
+      expect(skipped.filter(({ code }) => code === 'erased-before')).toMatchObject([{ line: 2 }]);
+      expect(await counts()).toEqual({ own: 2, shared: 1 });
+      expect(await again(edited, right)).toMatchObject({ stored: 0 });
+      await again(edited, { ...right, isRestoring: true });
+      expect(await counts()).toEqual({ own: 3, shared: 2 });
+    },
+  );
+
+  it('stores and shares such rows if they are new readings, and does not ask again', async () => {
+    const { again, counts } = await misread(yearless, { year: 2025 });
+    expect(await again(plain, { alikeRows: 'new' })).toMatchObject({ stored: 3 });
+    expect(await again(plain, {})).toMatchObject({ stored: 0 });
+    expect(await counts()).toEqual({ own: 5, shared: 4 });
+  });
+
+  it('asks nothing about readings that were taken after the decided ones were stored', async () => {
+    const december = (year: number): string => weights('Date,Weight (kg)', (day) => `${year}-12-0${day}`);
+    const { again } = await misread(december(2025), {});
+    expect(await again(december(2026), {})).toMatchObject({ stored: 3 });
+    await expect(again(december(2024), {})).rejects.toMatchObject({ code: 'resembles-removed' });
+  });
+
+  it('asks if a file without years is now given a year after that', async () => {
+    const december = yearless.replaceAll('March', 'December');
+    const { again } = await misread(december, { year: 2025 });
+    await expect(again(december, { year: 2026 })).rejects.toMatchObject({ code: 'resembles-removed' });
+  });
+
+  it('lists the doubtful rows of the whole file at once', async () => {
+    const { again } = await misread(yearless, { year: 2025 });
+    const others = Array.from({ length: 300 }, (_, i) => `2026-02-01,${40 + i / 10}`);
+    const table = rows('Date,Weight (kg)', '2026-03-01,101', ...others, '2026-03-02,102');
+    await expect(again(table, { repeats: 'keep' })).rejects.toMatchObject({ facts: { lines: '2, 303' } });
+  });
+
+  it('keeps out a row that a program erased without waiting for the summary', async () => {
+    const { undo, again, counts } = await misread(timed, inZone('east'), 'later');
+    await undo();
+    await again(timed, inZone('west'));
+    expect(await counts()).toEqual({ own: 2, shared: 1 });
+  });
+
   it('keeps them if both readings are wanted, and if 0.10.0 made the first', async () => {
     const { again, counts } = await misread(timed, inZone('east'), '0.10.0');
     await again(timed, { ...inZone('west'), keepsEarlier: true });
@@ -287,7 +378,9 @@ describe('a misread table that comes back under another name, with another journ
     const { again, counts } = await misread(diary, {});
     // The same values on days that could be exchanged, another value of one day, and another measure.
     expect(await again(rows(diary, '2026-04-03,70', '2026-05-03,71'), {})).toMatchObject({ stored: 2 });
-    expect(await again('Date,Weight (kg),Pulse\n2026-03-04,70.5,70', {})).toMatchObject({ stored: 2 });
+    const other = 'Date,Weight (kg),Pulse\n2026-03-04,70.5,70';
+    await expect(again(other, {})).rejects.toMatchObject({ code: 'resembles-removed' });
+    expect(await again(other, { alikeRows: 'new' })).toMatchObject({ stored: 2 });
     expect(await counts()).toEqual({ own: 6, shared: 5 });
   });
 });

@@ -20,6 +20,7 @@ import { useCheck } from '../../../state/use-check.ts';
 import type {
   BrowserImportOverview,
   BrowserImportReport,
+  ImportInput,
   ImportPreviewInput,
 } from '../../../worker/patient/import.ts';
 import { numberText } from '../../../i18n/format.ts';
@@ -35,6 +36,8 @@ import { hasQuestions, ImportQuestions, isPatientUnambiguous } from './import-qu
 import { ImportResultNotice } from './import-report.tsx';
 
 type Chosen = ImportPreviewInput['file'];
+/** What the user has said about the chart's earlier readings of the file. */
+type Choices = Pick<ImportInput, 'keepsEarlier' | 'alikeRows'>;
 
 /** Turns the selection into one import: a single file as it is, or a folder or several files combined. */
 function chosenOf(files: readonly File[]): Chosen | undefined {
@@ -56,6 +59,7 @@ function useImport(patient: string) {
   const preview = useCheck('patient.previewImport', input);
   const overview = preview.answer;
   const answers = input?.answers ?? overview?.remembered ?? {};
+  const [choices, setChoices] = useState<Choices>({});
   const [isChanging, setChanging] = useState(false);
   const [report, setReport] = useState<BrowserImportReport>();
   const [undone, setUndone] = useState<UndoneImport>();
@@ -64,6 +68,7 @@ function useImport(patient: string) {
   const inspect = (next: ImportPreviewInput | undefined): void => {
     setInput(next);
     setChanging(false);
+    setChoices({});
     setEarlierErrors([take.error, undo.error]);
   };
   const choose = (chosen: Chosen | undefined): void => {
@@ -71,17 +76,20 @@ function useImport(patient: string) {
     setReport(undefined);
     setUndone(undefined);
   };
-  const store = async (keepsEarlier = false): Promise<void> => {
+  const store = async (more: Choices = {}): Promise<void> => {
     if (input === undefined || overview === undefined) return;
+    const chosen = { ...choices, ...more };
+    setChoices(chosen);
     const resume = report === undefined || report.isDone ? {} : { resume: report };
     const shown = overview.people.length > 0 && { people: filePersonIds(selectPeople(overview.people)) };
-    const next = await take.run({ ...input, answers: { ...shown, ...answers }, keepsEarlier, ...resume });
+    const next = await take.run({ ...input, answers: { ...shown, ...answers }, ...chosen, ...resume });
     setUndone(undefined);
     if (next !== undefined) setReport(next);
   };
   const takeBack = async (before: BrowserImportReport): Promise<void> => {
     const done = await undo.run({ name: before.name, serial: before.serial });
     setUndone(done);
+    setChoices({});
     if (done !== undefined) setReport(undefined);
   };
   return {
@@ -150,6 +158,7 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
         </FocusOnMount>
       )}
       <EarlierImport one={one} />
+      <AlikeRows one={one} />
       <Buttons one={one} canUndo={canUndo} />
       {file === undefined ||
       preview.error !== undefined ||
@@ -220,7 +229,7 @@ const isDoubling = ({ take, errors }: ImportState): boolean =>
 function EarlierImport({ one }: { one: ImportState }) {
   const { input, overview, report, take, errors } = one;
   const keepBoth = (
-    <Button kind="secondary" onClick={() => void one.store(true)}>
+    <Button kind="secondary" onClick={() => void one.store({ keepsEarlier: true })}>
       {t('patient.import.earlier.keep')}
     </Button>
   );
@@ -239,6 +248,23 @@ function EarlierImport({ one }: { one: ImportState }) {
     <UndoEarlierImport earlier={overview.earlier} onDone={onDone}>
       {isDoubling(one) ? keepBoth : null}
     </UndoEarlierImport>
+  );
+}
+
+/** Asks about rows that resemble erased or withheld readings. */
+function AlikeRows({ one: { take, errors, store } }: { one: ImportState }) {
+  if (take.error?.code !== 'resembles-removed' || !errors.includes(take.error)) return null;
+  return (
+    <>
+      <p>{t('patient.import.alike.lines', { lines: String(take.error.facts['lines']) })}</p>
+      <div class="actions">
+        {(['same', 'new'] as const).map((alikeRows) => (
+          <Button key={alikeRows} kind="secondary" onClick={() => void store({ alikeRows })}>
+            {t(`patient.import.alike.${alikeRows}`)}
+          </Button>
+        ))}
+      </div>
+    </>
   );
 }
 
