@@ -9,7 +9,7 @@ const HALF_YEAR = 6.5;
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 
 /** Puts a year into "3/14", "14.03. 08:15" or "14 Mar". */
-const withYear = (cell: string, year: number | string): string =>
+export const withYear = (cell: string, year: number | string): string =>
   /^\d\d?[-./]\d/.test(cell)
     ? cell.replace(/^(\d\d?([-./])\d\d?)\.?(?=$|[ ,])/, (_, day: string, mark: string) => day + mark + year)
     : cell.replace(/(?=,? \d\d?:\d\d|$)/, ` ${year}`);

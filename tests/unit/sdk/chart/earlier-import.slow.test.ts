@@ -219,6 +219,10 @@ describe('a misread table that comes back under another name, with another journ
   const plain = weights('Date,Weight (kg)', (day) => `2026-03-0${day}`);
   const unnamed = plain.replace('Weight (kg)', 'Reading');
   const twoDates = weights('Date,Seen,Weight (kg)', (day) => `2026-03-0${day},2${day}/05/2026 09:00`);
+  const serial = weights('Date,Seen,Weight (kg)', (day) => `4400${day},4410${day}`);
+  const twoDays = weights('Date,Seen,Weight (kg)', (day) => `${day} March,2${day} May`);
+  const bySeen = { columns: { Date: 'ignore', Seen: 'time' } };
+  const byDate = { columns: { Seen: 'ignore' } };
   const named = rows('Date,Test,Result', ...words);
   /** These may also be chance. The last member says whether the earlier rows stop the import while they are stored. */
   const DOUBTFUL: [string, string, ImportOptions, string, ImportOptions, boolean][] = [
@@ -240,12 +244,22 @@ describe('a misread table that comes back under another name, with another journ
     ],
     ['year', yearless, { year: 2025 }, yearless, { year: 2026 }, false],
     ['year, which the file now states', yearless, { year: 2025 }, plain, {}, false],
+    ['epoch', serial, { ...byDate, daysSince: 1904 }, serial, { ...byDate, daysSince: 1900 }, false],
+    ['column of dates', twoDates, { ...bySeen, zone: 'UTC' }, twoDates, byDate, false],
     [
-      'column of dates',
-      twoDates,
-      { zone: 'UTC', columns: { Date: 'ignore', Seen: 'time' } },
-      twoDates,
-      { columns: { Seen: 'ignore' } },
+      'column of serial dates',
+      serial,
+      { ...bySeen, daysSince: 1900 },
+      serial,
+      { ...byDate, daysSince: 1900 },
+      false,
+    ],
+    [
+      'column of dates without years',
+      twoDays,
+      { ...bySeen, year: 2026 },
+      twoDays,
+      { ...byDate, year: 2026 },
       false,
     ],
     ['measure, without a time', unnamed, { columns: { Reading: 'heart rate' } }, plain, {}, false],
