@@ -113,7 +113,7 @@ interface Match<Row> {
 /** What the whole file shows. */
 interface Survey {
   readonly holders: ReadonlyMap<string, readonly Holder[]>;
-  /** The likenesses, by `likenessOf`, of the decided readings that the file has. No other row can be one of those. */
+  /** The likenesses, by `likenessOf`, of the decided readings that the file has. */
   readonly explained: ReadonlySet<string>;
   readonly alike: readonly Match<TableRow>[];
 }
@@ -174,20 +174,26 @@ export class DecidedRows {
 
   /**
    * Joins the decisions, and adds those about rows that only resemble a decided reading, if the user says that they are one.
+   * @param known the result of `find`, and what the file's journal carries over
    * @throws RecordsError `resembles-removed` until the user has answered
    */
   async withAlike(
     rows: readonly FreshRow[],
-    known: readonly Decisions[],
+    known: readonly [found: Decisions, carried: Decisions],
     { alikeRows, isRestoring }: Pick<ImportOptions, 'alikeRows' | 'isRestoring'>,
   ): Promise<Decisions> {
     const withheld = new Set(known.flatMap((one) => byGrant(one.withheld).flatMap(([, ids]) => [...ids])));
     const open = rows.filter(
       ({ nonce }) => !withheld.has(nonce) && !known.some((one) => one.erased.has(nonce)),
     );
+    const [, carried] = known;
+    const hasJournal = carried.erased.size + carried.withheld.size > 0;
+    // Several decided results of a day may be "negative". Only a journal shows that none of them has been renamed.
+    const isExplained = (match: Match<TableRow>): boolean =>
+      this.#survey?.explained.has(likenessOf(match)) === true &&
+      (hasJournal || !match.trace.text.startsWith(match.row.reading.time.slice(0, 10)));
     const counts = (match: Match<TableRow>): boolean =>
-      (match.decision !== 'erased' || isRestoring !== true) &&
-      !this.#survey?.explained.has(likenessOf(match));
+      (match.decision !== 'erased' || isRestoring !== true) && !isExplained(match);
     const found = (await this.#matchAlike(open)).filter(counts);
     if (found.length > 0) this.#survey ??= await this.#readFile();
     const alike = found.filter(counts);

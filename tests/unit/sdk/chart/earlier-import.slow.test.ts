@@ -357,6 +357,29 @@ describe('a misread table that comes back under another name, with another journ
     await expect(again(december, { year: 2026 })).rejects.toMatchObject({ code: 'resembles-removed' });
   });
 
+  const panel = rows(
+    'Date,Test,Result',
+    ...['HIV', 'HBs', 'Syphilis'].map((test) => `2026-03-01,${test},negative`),
+  );
+
+  it('asks about a renamed test, although the file still has another withheld one with its result', async () => {
+    const chart = (await openClinic()).maria.chart();
+    await chart.import(new File([panel], 'first.csv'), { journal: newJournal() });
+    for (const entry of (await chart.search({ type: 'Observation' })).entries) await chart.withhold(entry);
+    const edited = new File([panel.replace('HBs', 'Hepatitis B')], 'second.csv');
+    await expect(chart.import(edited, { journal: newJournal() })).rejects.toMatchObject({
+      facts: { lines: '3' },
+    });
+  });
+
+  it('asks nothing about equal results if the journal tells them apart', async () => {
+    const chart = (await openClinic()).maria.chart();
+    await chart.import(utf8(panel));
+    await chart.erase((await chart.search({ type: 'Observation' })).entries[0]);
+    await chart.undoImport();
+    expect(await chart.import(utf8(panel))).toMatchObject({ stored: 2 });
+  });
+
   it('lists the doubtful rows of the whole file at once', async () => {
     const { again } = await misread(yearless, { year: 2025 });
     const others = Array.from({ length: 300 }, (_, i) => `2026-02-01,${40 + i / 10}`);
