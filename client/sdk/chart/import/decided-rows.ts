@@ -32,6 +32,8 @@ import { byGrant, withGrant, type Decisions } from './journal.ts';
 
 interface TableRow {
   readonly line: number;
+  /** Its file or sheet, if the import has several. */
+  readonly part: string | undefined;
   readonly reading: RowReading;
   readonly cells: NonNullable<Extract<ImportItem, { kind: 'record' }>['cells']>;
 }
@@ -45,7 +47,7 @@ export interface FreshRow extends TableRow {
 function tableRowOf(item: ImportItem | undefined): TableRow[] {
   if (item?.kind !== 'record' || !item.cells) return [];
   const reading = rowReadingOf(item.resource);
-  return reading ? [{ line: item.line, reading, cells: item.cells }] : [];
+  return reading ? [{ line: item.line, part: item.part, reading, cells: item.cells }] : [];
 }
 
 export const freshRowOf = (item: ImportItem | undefined, nonce: Uint8Array | undefined): FreshRow[] =>
@@ -134,6 +136,16 @@ const confirmationOf = <Row extends TableRow>({ row, trace }: Match<Row>): Match
   decision: 'erased',
 });
 
+const formatLines = (rows: readonly TableRow[]): string =>
+  Array.from(
+    Map.groupBy(rows, ({ part }) => part),
+    ([part, own]) => {
+      const lines = [...new Set(own.map(({ line }) => line))].toSorted((a, b) => a - b);
+      const more = lines.length > LINES_MAX ? ` … (${lines.length})` : '';
+      return `${lines.slice(0, LINES_MAX).join(', ')}${more}${part ? ` (${part})` : ''}`;
+    },
+  ).join('; ');
+
 function decisionsOf(matches: readonly Match<FreshRow>[]): Decisions {
   const [erased, withheld] = [new Set<string>(), new Set<string>()];
   for (const { row, decision } of matches) {
@@ -201,9 +213,7 @@ export class DecidedRows {
     const doubts = alike.filter(({ row }) => !confirmed.some((one) => one.row === row));
     if (doubts.length > 0 && alikeRows === undefined) {
       const all = [...doubts, ...(this.#survey?.alike.filter(counts) ?? [])];
-      const lines = [...new Set(all.map(({ row }) => row.line))].toSorted((a, b) => a - b);
-      const more = lines.length > LINES_MAX ? ` … (${lines.length})` : '';
-      throw new RecordsError('resembles-removed', { lines: lines.slice(0, LINES_MAX).join(', ') + more });
+      throw new RecordsError('resembles-removed', { lines: formatLines(all.map(({ row }) => row)) });
     }
     const same = alikeRows === 'same' ? doubts : [];
     const erased = same.filter(({ decision }) => decision === 'erased').map(confirmationOf);

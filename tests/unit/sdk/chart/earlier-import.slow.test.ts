@@ -387,6 +387,18 @@ describe('a misread table that comes back under another name, with another journ
     await expect(again(table, { repeats: 'keep' })).rejects.toMatchObject({ facts: { lines: '2, 303' } });
   });
 
+  it("names the files of a folder's doubtful rows", async () => {
+    const chart = (await openClinic()).maria.chart();
+    await chart.import(utf8(yearless), { year: 2025 });
+    await chart.erase((await chart.search({ type: 'Observation' })).entries[0]);
+    const files = Object.entries({ 'a.csv': 'Date,Pulse\n2026-01-05,60', 'b.csv': plain }).map(
+      ([path, text]) => ({ path, file: new File([text], path) }),
+    );
+    await expect(chart.import({ files })).rejects.toMatchObject({
+      facts: { lines: expect.stringMatching(/^\d \(b\.csv\)$/) },
+    });
+  });
+
   it('keeps out a row that a program erased without waiting for the summary', async () => {
     const { undo, again, counts } = await misread(timed, inZone('east'), 'later');
     await undo();
