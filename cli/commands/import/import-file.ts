@@ -112,8 +112,8 @@ async function recallAnswers(
   return answers;
 }
 
-const isReadDifferently = (error: unknown): boolean =>
-  error instanceof RecordsError && error.code === 'read-differently';
+const hasCode = (error: unknown, ...codes: RecordsError['code'][]): error is RecordsError =>
+  error instanceof RecordsError && codes.includes(error.code);
 
 /** Stores a file, and offers to undo an earlier import that its answers show to be wrong. */
 async function storeOrReplace(
@@ -126,17 +126,16 @@ async function storeOrReplace(
   try {
     return await store(args, one, reading, checkpoint);
   } catch (error) {
-    if (error instanceof RecordsError && ['somebody-else', 'table-unclear'].includes(error.code))
-      await noteEarlierImport(args, one);
+    if (hasCode(error, 'somebody-else', 'table-unclear')) await noteEarlierImport(args, one);
     const ask = askerOf(args);
-    if (ask && error instanceof RecordsError && error.code === 'resembles-removed') {
+    if (ask && hasCode(error, 'resembles-removed')) {
       const reply = await ask(
         `Rows of ${file.name} may be erased or withheld readings, with another date or test. Lines: ${error.facts['lines']}. Are they the same readings, or new ones? [same/new] `,
       );
       const alikeRows = ALIKE_ROWS.find((one) => one === reply.trim().toLowerCase());
       if (alikeRows) return await storeOrReplace(args, { ...one, alikeRows }, reading, checkpoint);
     }
-    if (!ask || !isReadDifferently(error)) throw error;
+    if (!ask || !hasCode(error, 'read-differently')) throw error;
     const reply = await ask(
       `An earlier import of ${file.name} read some rows in another way. Undo it, and store these instead? Erased entries stay erased, and withheld ones withheld. [y/N] `,
     );
@@ -198,6 +197,7 @@ async function store(
   const display = new ProgressDisplay(io, isJson);
   const begun = performance.now();
   let report: ImportReport | undefined;
+  let needsAnswer = false;
   try {
     report = await chart.import(file.rest ?? localFile(file.path, file.size), {
       ...init,
@@ -226,8 +226,9 @@ async function store(
     });
     return report;
   } catch (error) {
+    needsAnswer = hasCode(error, 'read-differently', 'resembles-stored', 'resembles-removed');
     // Nothing has happened that a report could tell.
-    if (isReadDifferently(error)) report = undefined;
+    if (needsAnswer && report?.stored === 0) report = undefined;
     throw error;
   } finally {
     display.end();
@@ -254,7 +255,7 @@ async function store(
       const isBroken = (!report.isDone || report.failure !== undefined) && !(isOpen && report.stored === 0);
       if (isBroken && !isJson && selectPeople(people, init.people).length === people.length)
         io.out(
-          `Not finished. Uploaded records are kept${report.failure ? '' : '; run the same command to resume'}.\n`,
+          `Not finished. Uploaded records are kept${report.failure || needsAnswer ? '' : '; run the same command to resume'}.\n`,
         );
     }
   }

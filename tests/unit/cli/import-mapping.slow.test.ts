@@ -171,6 +171,23 @@ it.each<[string, Flags, number[]]>([
   expect(await values()).toEqual(expected);
 });
 
+it.each([0, 300])(
+  'does not advise the same command again if it stops for that after %i rows',
+  async (count) => {
+    const { maria, write, run } = await setUp();
+    const chart = maria.chart();
+    await chart.import(new File([csv('Date,Pulse', '1 March,61')], 'old.csv'), { year: 2025 });
+    await chart.erase((await chart.search({ type: 'Observation' })).entries[0]);
+    const days = Array.from({ length: count }, (_, i) =>
+      new Date(Date.UTC(2024, 0, 1 + i)).toISOString().slice(0, 10),
+    );
+    write('a.csv', csv('Date,Pulse', ...days.map((day) => `${day},70`), '2026-03-01,61'));
+    const { outcome, text } = await run('a.csv');
+    expect(outcome).toBe('resembles-removed');
+    expect(text).toMatch(count === 0 ? /^$/ : /Uploaded records are kept\.\n$/);
+  },
+);
+
 it('keeps a heading from running as a command when its option is pasted', () => {
   expect(optionFor({ answer: 'columns', key: `$(id) it's` }, 'ignore')).toBe(
     String.raw`--column '$(id) it'\''s=ignore'`,

@@ -134,6 +134,8 @@ it.each(['same', 'new'] as const)(
     worker.fail('patient.importFile', 'resembles-removed');
     await open(() => ({ records: 2 }));
     await submit();
+    const buttons = Array.from(document.querySelectorAll('.actions button'), (one) => one.textContent);
+    expect(buttons).toEqual([t('patient.import.alike.same'), t('patient.import.alike.new')]);
     await press(t(`patient.import.alike.${alikeRows}`));
     const answers = worker
       .inputs('patient.importFile')

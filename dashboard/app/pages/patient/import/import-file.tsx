@@ -167,7 +167,7 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
       ) : null}
       {canUndo &&
       report === undefined &&
-      (file === undefined || (take.error !== undefined && !isDoubling(one))) ? (
+      (file === undefined || (take.error !== undefined && !isDoubling(one) && !hasAlikeRows(one))) ? (
         <UndoLastImport />
       ) : null}
     </Form>
@@ -222,19 +222,21 @@ function Example() {
 
 type ImportState = ReturnType<typeof useImport>;
 
-const isDoubling = ({ take, errors }: ImportState): boolean =>
-  take.error?.code === 'read-differently' && errors.includes(take.error);
+const isStoppedBy = ({ take, errors }: ImportState, code: string): boolean =>
+  take.error?.code === code && errors.includes(take.error);
+const isDoubling = (one: ImportState): boolean => isStoppedBy(one, 'read-differently');
+const hasAlikeRows = (one: ImportState): boolean => isStoppedBy(one, 'resembles-removed');
 
 /** Offers to undo an earlier import of the file, if a question or an answer shows that it may be wrong. */
 function EarlierImport({ one }: { one: ImportState }) {
-  const { input, overview, report, take, errors } = one;
+  const { input, overview, report, take } = one;
   const keepBoth = (
     <Button kind="secondary" onClick={() => void one.store({ keepsEarlier: true })}>
       {t('patient.import.earlier.keep')}
     </Button>
   );
   // That import was of another file, which this one's journal cannot undo.
-  if (take.error?.code === 'resembles-stored' && errors.includes(take.error)) return keepBoth;
+  if (isStoppedBy(one, 'resembles-stored')) return keepBoth;
   if (input === undefined || overview?.earlier === undefined || report !== undefined || take.isRunning)
     return null;
   const isDoubted =
@@ -252,14 +254,14 @@ function EarlierImport({ one }: { one: ImportState }) {
 }
 
 /** Asks about rows that resemble erased or withheld readings. */
-function AlikeRows({ one: { take, errors, store } }: { one: ImportState }) {
-  if (take.error?.code !== 'resembles-removed' || !errors.includes(take.error)) return null;
+function AlikeRows({ one }: { one: ImportState }) {
+  if (!hasAlikeRows(one)) return null;
   return (
     <>
-      <p>{t('patient.import.alike.lines', { lines: String(take.error.facts['lines']) })}</p>
+      <p>{t('patient.import.alike.lines', { lines: String(one.take.error?.facts['lines']) })}</p>
       <div class="actions">
         {(['same', 'new'] as const).map((alikeRows) => (
-          <Button key={alikeRows} kind="secondary" onClick={() => void store({ alikeRows })}>
+          <Button key={alikeRows} kind="secondary" onClick={() => void one.store({ alikeRows })}>
             {t(`patient.import.alike.${alikeRows}`)}
           </Button>
         ))}
@@ -318,7 +320,7 @@ function Buttons({ one, canUndo }: { one: ImportState; canUndo: boolean }) {
   const isPaused = report !== undefined && !report.isDone;
   return (
     <div class="actions">
-      {isReady(one) || file === undefined ? (
+      {(isReady(one) && !hasAlikeRows(one)) || file === undefined ? (
         <Button type="submit" isBusy={take.isRunning}>
           {t(isPaused ? 'patient.import.resume' : 'patient.import.start')}
         </Button>
