@@ -5,6 +5,6 @@ export function explainRecordsError(error: Pick<RecordsError, 'code' | 'facts'>)
   const [meaning, action] = RECORDS_ERROR_TEXTS[error.code];
   const { limit } = exceededLimit(error);
   const { lines } = error.facts;
-  const where = error.code === 'resembles-removed' ? ` Lines: ${lines}.` : '';
+  const where = error.code === 'resembles-removed' ? ` Line numbers: ${lines}.` : '';
   return `${limit === undefined ? meaning : `The file ${limitText(limit)}.`}${where} ${action}`;
 }

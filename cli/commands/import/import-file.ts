@@ -130,7 +130,7 @@ async function storeOrReplace(
     const ask = askerOf(args);
     if (ask && hasCode(error, 'resembles-removed')) {
       const reply = await ask(
-        `Rows of ${file.name} may be erased or withheld readings, with another date or test. Lines: ${error.facts['lines']}. Are they the same readings, or new ones? [same/new] `,
+        `Rows of ${file.name} may be erased or withheld readings, with another date or test. Line numbers: ${error.facts['lines']}. Are they the same readings, or new ones? [same/new] `,
       );
       const alikeRows = ALIKE_ROWS.find((one) => one === reply.trim().toLowerCase());
       if (alikeRows) return await storeOrReplace(args, { ...one, alikeRows }, reading, checkpoint);

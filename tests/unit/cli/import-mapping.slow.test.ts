@@ -165,7 +165,7 @@ it.each<[string, Flags, number[]]>([
   write('a.csv', csv('Date,Pulse', '2026-03-01,61', '2026-03-02,62'));
   expect((await run('a.csv')).outcome).toBe('resembles-removed');
   const declined = await run('a.csv', { replies: [] });
-  expect(declined).toEqual({ outcome: 'resembles-removed', text: expect.stringContaining('Lines: 2.') });
+  expect(declined).toEqual({ outcome: 'resembles-removed', text: expect.stringContaining('numbers: 2.') });
   expect(await values()).toEqual([]);
   await run('a.csv', answer);
   expect(await values()).toEqual(expected);

@@ -136,6 +136,8 @@ it.each(['same', 'new'] as const)(
     await submit();
     const buttons = Array.from(document.querySelectorAll('.actions button'), (one) => one.textContent);
     expect(buttons).toEqual([t('patient.import.alike.same'), t('patient.import.alike.new')]);
+    expect(document.body.textContent).not.toContain(t('patient.import.found', { count: 2 }));
+    expect(document.activeElement?.textContent).toMatch(/^Line numbers/);
     await press(t(`patient.import.alike.${alikeRows}`));
     const answers = worker
       .inputs('patient.importFile')

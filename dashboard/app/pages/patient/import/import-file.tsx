@@ -257,7 +257,7 @@ function EarlierImport({ one }: { one: ImportState }) {
 function AlikeRows({ one }: { one: ImportState }) {
   if (!hasAlikeRows(one)) return null;
   return (
-    <>
+    <FocusOnMount>
       <p>{t('patient.import.alike.lines', { lines: String(one.take.error?.facts['lines']) })}</p>
       <div class="actions">
         {(['same', 'new'] as const).map((alikeRows) => (
@@ -266,7 +266,7 @@ function AlikeRows({ one }: { one: ImportState }) {
           </Button>
         ))}
       </div>
-    </>
+    </FocusOnMount>
   );
 }
 
@@ -282,7 +282,8 @@ function ImportPreview({ one, overview }: { one: ImportState; overview: BrowserI
   const Box = one.undone === undefined ? FocusOnMount : Fragment;
   return (
     <Box>
-      <FileOverview overview={overview} isAsking={isAsking} />
+      {/* It says that nothing has been saved, but the rows before the doubtful ones may have been. */}
+      {hasAlikeRows(one) ? null : <FileOverview overview={overview} isAsking={isAsking} />}
       {overview.remembered && <Notice text={t('patient.import.remembered')} />}
       {isAsking ? (
         <ImportQuestions
