@@ -20,6 +20,7 @@ import { useCheck } from '../../../state/use-check.ts';
 import type {
   BrowserImportOverview,
   BrowserImportReport,
+  ImportInput,
   ImportPreviewInput,
 } from '../../../worker/patient/import.ts';
 import { numberText } from '../../../i18n/format.ts';
@@ -35,6 +36,8 @@ import { hasQuestions, ImportQuestions, isPatientUnambiguous } from './import-qu
 import { ImportResultNotice } from './import-report.tsx';
 
 type Chosen = ImportPreviewInput['file'];
+/** What the user has said about the chart's earlier readings of the file. */
+type Choices = Pick<ImportInput, 'keepsEarlier' | 'alikeRows'>;
 
 /** Turns the selection into one import: a single file as it is, or a folder or several files combined. */
 function chosenOf(files: readonly File[]): Chosen | undefined {
@@ -56,6 +59,7 @@ function useImport(patient: string) {
   const preview = useCheck('patient.previewImport', input);
   const overview = preview.answer;
   const answers = input?.answers ?? overview?.remembered ?? {};
+  const [choices, setChoices] = useState<Choices>({});
   const [isChanging, setChanging] = useState(false);
   const [report, setReport] = useState<BrowserImportReport>();
   const [undone, setUndone] = useState<UndoneImport>();
@@ -64,6 +68,7 @@ function useImport(patient: string) {
   const inspect = (next: ImportPreviewInput | undefined): void => {
     setInput(next);
     setChanging(false);
+    setChoices({});
     setEarlierErrors([take.error, undo.error]);
   };
   const choose = (chosen: Chosen | undefined): void => {
@@ -71,17 +76,20 @@ function useImport(patient: string) {
     setReport(undefined);
     setUndone(undefined);
   };
-  const store = async (keepsEarlier = false): Promise<void> => {
+  const store = async (more: Choices = {}): Promise<void> => {
     if (input === undefined || overview === undefined) return;
+    const chosen = { ...choices, ...more };
+    setChoices(chosen);
     const resume = report === undefined || report.isDone ? {} : { resume: report };
     const shown = overview.people.length > 0 && { people: filePersonIds(selectPeople(overview.people)) };
-    const next = await take.run({ ...input, answers: { ...shown, ...answers }, keepsEarlier, ...resume });
+    const next = await take.run({ ...input, answers: { ...shown, ...answers }, ...chosen, ...resume });
     setUndone(undefined);
     if (next !== undefined) setReport(next);
   };
   const takeBack = async (before: BrowserImportReport): Promise<void> => {
     const done = await undo.run({ name: before.name, serial: before.serial });
     setUndone(done);
+    setChoices({});
     if (done !== undefined) setReport(undefined);
   };
   return {
@@ -150,6 +158,7 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
         </FocusOnMount>
       )}
       <EarlierImport one={one} />
+      <AlikeRows one={one} />
       <Buttons one={one} canUndo={canUndo} />
       {file === undefined ||
       preview.error !== undefined ||
@@ -158,7 +167,7 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
       ) : null}
       {canUndo &&
       report === undefined &&
-      (file === undefined || (take.error !== undefined && !isDoubling(one))) ? (
+      (file === undefined || (take.error !== undefined && !isDoubling(one) && !hasAlikeRows(one))) ? (
         <UndoLastImport />
       ) : null}
     </Form>
@@ -213,19 +222,21 @@ function Example() {
 
 type ImportState = ReturnType<typeof useImport>;
 
-const isDoubling = ({ take, errors }: ImportState): boolean =>
-  take.error?.code === 'read-differently' && errors.includes(take.error);
+const isStoppedBy = ({ take, errors }: ImportState, code: string): boolean =>
+  take.error?.code === code && errors.includes(take.error);
+const isDoubling = (one: ImportState): boolean => isStoppedBy(one, 'read-differently');
+const hasAlikeRows = (one: ImportState): boolean => isStoppedBy(one, 'resembles-removed');
 
 /** Offers to undo an earlier import of the file, if a question or an answer shows that it may be wrong. */
 function EarlierImport({ one }: { one: ImportState }) {
-  const { input, overview, report, take, errors } = one;
+  const { input, overview, report, take } = one;
   const keepBoth = (
-    <Button kind="secondary" onClick={() => void one.store(true)}>
+    <Button kind="secondary" onClick={() => void one.store({ keepsEarlier: true })}>
       {t('patient.import.earlier.keep')}
     </Button>
   );
   // That import was of another file, which this one's journal cannot undo.
-  if (take.error?.code === 'resembles-stored' && errors.includes(take.error)) return keepBoth;
+  if (isStoppedBy(one, 'resembles-stored')) return keepBoth;
   if (input === undefined || overview?.earlier === undefined || report !== undefined || take.isRunning)
     return null;
   const isDoubted =
@@ -242,6 +253,23 @@ function EarlierImport({ one }: { one: ImportState }) {
   );
 }
 
+/** Asks about rows that resemble erased or withheld readings. */
+function AlikeRows({ one }: { one: ImportState }) {
+  if (!hasAlikeRows(one)) return null;
+  return (
+    <FocusOnMount>
+      <p>{t('patient.import.alike.lines', { lines: String(one.take.error?.facts['lines']) })}</p>
+      <div class="actions">
+        {(['same', 'new'] as const).map((alikeRows) => (
+          <Button key={alikeRows} kind="secondary" onClick={() => void one.store({ alikeRows })}>
+            {t(`patient.import.alike.${alikeRows}`)}
+          </Button>
+        ))}
+      </div>
+    </FocusOnMount>
+  );
+}
+
 /** Shows what was found in the file, then the open questions, then the remaining details. */
 function ImportPreview({ one, overview }: { one: ImportState; overview: BrowserImportOverview }) {
   const { input, answers } = one;
@@ -254,7 +282,8 @@ function ImportPreview({ one, overview }: { one: ImportState; overview: BrowserI
   const Box = one.undone === undefined ? FocusOnMount : Fragment;
   return (
     <Box>
-      <FileOverview overview={overview} isAsking={isAsking} />
+      {/* It says that nothing has been saved, but the rows before the doubtful ones may have been. */}
+      {hasAlikeRows(one) ? null : <FileOverview overview={overview} isAsking={isAsking} />}
       {overview.remembered && <Notice text={t('patient.import.remembered')} />}
       {isAsking ? (
         <ImportQuestions
@@ -292,7 +321,7 @@ function Buttons({ one, canUndo }: { one: ImportState; canUndo: boolean }) {
   const isPaused = report !== undefined && !report.isDone;
   return (
     <div class="actions">
-      {isReady(one) || file === undefined ? (
+      {(isReady(one) && !hasAlikeRows(one)) || file === undefined ? (
         <Button type="submit" isBusy={take.isRunning}>
           {t(isPaused ? 'patient.import.resume' : 'patient.import.start')}
         </Button>
