@@ -111,7 +111,11 @@ const REACTIONS: Readonly<
 
   async 'gp shares again'({ world }) {
     await using tab = new Tab(world, 'gp');
-    const init = { delegate: world.person('bob').id, categories: SHARED, expiresAtMs: world.now + DAY_MS };
+    const init = {
+      delegate: world.person('bob').id,
+      categories: SHARED,
+      expiresAtMs: world.now + 60 * DAY_MS,
+    };
     world.grants.set('bob', (await tab.chart.share(init)).grant);
     return undefined;
   },
@@ -126,8 +130,11 @@ const REACTIONS: Readonly<
   async 'pat erases the new entries that she cannot read'({ world }, effects) {
     await using tab = new Tab(world, 'pat');
     const isNew = ({ previous }: Hit): boolean => previous === null;
+    const before = world.now;
     for (const hit of unreadableIn(await tab.chart.search()).filter(isNew))
       await eraseEntry(world.network, tab.chart, hit);
+    // A clinician's entry waits a week, which ends the emergency.
+    if (world.now > before + DAY_MS) await world.emergency('erik');
     if (unreadableIn(await tab.chart.search()).some(isNew)) throw new Error('the warning stays');
     return effects.filter(({ unreadable }) => !unreadable);
   },

@@ -67,7 +67,7 @@ async function build(): Promise<Scene> {
     rosa: { categories: SHARED, purpose: 'HRESCH', includeNew: true },
   };
   for (const [to, terms] of Object.entries(shares)) {
-    const init = { ...terms, delegate: await world.id(to), expiresAtMs: world.now + DAY_MS };
+    const init = { ...terms, delegate: await world.id(to), expiresAtMs: world.now + 60 * DAY_MS };
     world.grants.set(to, (await (to === 'rosa' ? pat : gp).chart({ patient }).share(init)).grant);
   }
   await pat.emergencies.allow(patient);
@@ -92,6 +92,10 @@ export async function openScene(): Promise<Scene> {
   const { network, people, grants, emergencies } = scene.world;
   const [world, saved] = [await World.open(), network.save()];
   world.network.load({ ...saved, chain: [...saved.chain], heads: [...saved.heads] });
-  for (const [name, { id, home, keys }] of people) world.people.set(name, { id, home, keys: keys! });
-  return { ...scene, world: Object.assign(world, { grants: new Map(grants), emergencies }) };
+  for (const [name, { id, home, keys }] of people)
+    world.people.set(name, { id, home, keys: keys!, client: world.clientOf(keys!, home) });
+  return {
+    ...scene,
+    world: Object.assign(world, { grants: new Map(grants), emergencies: new Map(emergencies) }),
+  };
 }
