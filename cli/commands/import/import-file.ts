@@ -13,6 +13,7 @@ import {
   type PhrClient,
 } from '#client/sdk';
 import {
+  AlikeRowsError,
   filePersonIds,
   RecordsError,
   selectPeople,
@@ -128,9 +129,9 @@ async function storeOrReplace(
   } catch (error) {
     if (hasCode(error, 'somebody-else', 'table-unclear')) await noteEarlierImport(args, one);
     const ask = askerOf(args);
-    if (ask && hasCode(error, 'resembles-removed')) {
+    if (ask && error instanceof AlikeRowsError) {
       const reply = await ask(
-        `Rows of ${file.name} may be erased or withheld readings, with another date or test. Line numbers: ${error.facts['lines']}. Are they the same readings, or new ones? [same/new] `,
+        `Rows of ${file.name} may be erased or withheld readings, with another date or test. Line numbers: ${error.places()}. Are they the same readings, or new ones? [same/new] `,
       );
       const alikeRows = ALIKE_ROWS.find((one) => one === reply.trim().toLowerCase());
       if (alikeRows) return await storeOrReplace(args, { ...one, alikeRows }, reading, checkpoint);

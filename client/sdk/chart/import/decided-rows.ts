@@ -4,12 +4,12 @@
  */
 import { toHex } from '#crypto';
 import {
+  AlikeRowsError,
   dayTraces,
   decidedTraces,
   ownTraces,
   possibleTraces,
   possibleValues,
-  RecordsError,
   rowReadingOf,
   type ImportItem,
   type OpenedFile,
@@ -120,8 +120,6 @@ interface Survey {
   readonly alike: readonly Match<TableRow>[];
 }
 
-const LINES_MAX = 20;
-
 const placeOf = ({ category, month }: Pick<RowTrace, 'category' | 'month'>): string => `${category} ${month}`;
 
 const likenessOf = ({ trace, decision }: Omit<Match<never>, 'row'>): string => `${decision} ${trace.text}`;
@@ -135,16 +133,6 @@ const confirmationOf = <Row extends TableRow>({ row, trace }: Match<Row>): Match
   trace: { ...trace, text: `is ${ownTraces(row.reading)[0].text}` },
   decision: 'erased',
 });
-
-const formatLines = (rows: readonly TableRow[]): string =>
-  Array.from(
-    Map.groupBy(rows, ({ part }) => part),
-    ([part, own]) => {
-      const lines = [...new Set(own.map(({ line }) => line))].toSorted((a, b) => a - b);
-      const more = lines.length > LINES_MAX ? ` … (${lines.length})` : '';
-      return `${lines.slice(0, LINES_MAX).join(', ')}${more}${part ? ` (${part})` : ''}`;
-    },
-  ).join('; ');
 
 function decisionsOf(matches: readonly Match<FreshRow>[]): Decisions {
   const [erased, withheld] = [new Set<string>(), new Set<string>()];
@@ -213,7 +201,7 @@ export class DecidedRows {
     const doubts = alike.filter(({ row }) => !confirmed.some((one) => one.row === row));
     if (doubts.length > 0 && alikeRows === undefined) {
       const all = [...doubts, ...(this.#survey?.alike.filter(counts) ?? [])];
-      throw new RecordsError('resembles-removed', { lines: formatLines(all.map(({ row }) => row)) });
+      throw new AlikeRowsError(all.map(({ row: { line, part } }) => ({ line, part })));
     }
     const same = alikeRows === 'same' ? doubts : [];
     const erased = same.filter(({ decision }) => decision === 'erased').map(confirmationOf);

@@ -1,6 +1,6 @@
 /** The import page's calls: `chart.import`, with the browser's journal and progress. */
 import { equalBytes } from '#crypto';
-import type { ImportAnswers, ImportOverview } from '#client/clinical';
+import { AlikeRowsError, RecordsError, type ImportAnswers, type ImportOverview } from '#client/clinical';
 import {
   AnswerMemory,
   errorFor,
@@ -143,6 +143,8 @@ export async function importFile(
       onProgress,
     });
   }).catch((error: unknown) => {
+    // The page shows the files' names, and reports its errors to nobody.
+    if (error instanceof AlikeRowsError) throw new RecordsError(error.code, { lines: error.places() });
     if (latest === undefined || !(signal.aborted || latest.failure)) throw error;
     return latest;
   });

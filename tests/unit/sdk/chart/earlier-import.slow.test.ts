@@ -1,7 +1,8 @@
+import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { fromHex, toHex, utf8 } from '#crypto';
-import { CATEGORIES } from '#client/clinical';
+import { CATEGORIES, type AlikeRowsError } from '#client/clinical';
 import type { Chart, ImportOptions, PhrClient } from '#client/sdk';
 import { releasedClientOf } from '../../../support/released-programs.ts';
 import { openClinic } from '../support/clinic.ts';
@@ -394,9 +395,9 @@ describe('a misread table that comes back under another name, with another journ
     const files = Object.entries({ 'a.csv': 'Date,Pulse\n2026-01-05,60', 'b.csv': plain }).map(
       ([path, text]) => ({ path, file: new File([text], path) }),
     );
-    await expect(chart.import({ files })).rejects.toMatchObject({
-      facts: { lines: expect.stringMatching(/^\d \(b\.csv\)$/) },
-    });
+    const error = (await chart.import({ files }).catch((thrown: unknown) => thrown)) as AlikeRowsError;
+    expect(error.places()).toMatch(/^\d \(b\.csv\)$/);
+    expect(inspect(error)).not.toContain('b.csv');
   });
 
   it('keeps out a row that a program erased without waiting for the summary', async () => {
