@@ -109,11 +109,9 @@ export async function sortFolder<File extends FolderFile>(
     const studies = group.flatMap(({ study }) => study ?? []);
     if (first) documents.push(dicomDocument([first, ...others], studies));
   }
-  for (const document of documents) {
-    const limit = exceededBy(document);
-    if (limit !== undefined) skipped.push({ name: document.name, code: 'too-large', limit });
-  }
-  return { data, documents: documents.filter((document) => exceededBy(document) === undefined), skipped };
+  const { kept = [], large = [] } = Object.groupBy(documents, (one) => (exceededBy(one) ? 'large' : 'kept'));
+  for (const one of large) skipped.push({ name: one.name, code: 'too-large', limit: exceededBy(one) });
+  return { data, documents: kept, skipped };
 }
 
 function reasonToSkip(

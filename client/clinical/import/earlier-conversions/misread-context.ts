@@ -10,12 +10,12 @@ import { namesBlood } from '../../laboratory/analytes.ts';
 import { mentionsSpecimen } from '../../laboratory/specimen-names.ts';
 import type { ParsedItem } from '../import-item.ts';
 import type { TableLayout } from '../table/layout.ts';
-import { CONTEXT_RULES, RANGE_ROLES, type ContextRules } from '../table/row-context.ts';
+import { CONTEXT_RULES, type ContextRules } from '../table/row-context.ts';
 import type { TableImportOptions } from '../table/table-options.ts';
 import { LIST_CELL } from '../table/table-row.ts';
 import { ValueReader, type ReadValue } from '../table/value-reader.ts';
 import { withForm } from './earlier-forms.ts';
-import { hasRole } from '../table/column-names.ts';
+import { hasRole, RANGE_ROLES } from '../table/column-names.ts';
 import type { RowValues } from '../table/value-table.ts';
 
 const MENTION =
@@ -56,7 +56,6 @@ export class MisreadContext {
     const others = layout.columns.filter(({ index }) => !layout.values.some((one) => one.index === index));
     const byText = Map.groupBy(others, ({ text }) => text);
     const byRole = Map.groupBy(others, ({ role, index }) => role ?? index);
-
     this.#affectsEveryRow =
       layout !== current ||
       (hasRole(layout.columns, ...RANGE_ROLES) &&

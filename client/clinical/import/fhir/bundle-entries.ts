@@ -1,5 +1,5 @@
 import { readEntryOrigin } from '../../identity/entry-origin.ts';
-import { at, isObject, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { at, isObject, textOf, type JsonObject } from '../../resource.ts';
 import type { RejectCode } from '../import-item.ts';
 
 /** Whether an entry is a `DELETE` request or its response: http://hl7.org/fhir/R4/http.html#delete. */
@@ -113,7 +113,3 @@ export function bundleEntryRejections(bundle: JsonObject): (RejectCode | undefin
     return last === entry ? undefined : 'older-version';
   });
 }
-
-/** Whether the server has another page of this list. */
-export const hasNextPage = (bundle: JsonObject): boolean =>
-  objectsOf(bundle['link']).some(({ relation }) => relation === 'next');

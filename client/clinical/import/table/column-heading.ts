@@ -137,11 +137,9 @@ const isKnownUnit = (text: string): boolean =>
   knownUnit(text) !== undefined || (!/^(?:inr|1|)$/i.test(text) && parseLabUnit(text) !== undefined);
 
 /** Whether a text is a known unit, or has the form of one, such as `mg/24h` or `°R`. */
-function isUnit(text: string): boolean {
-  if (text === '') return false;
-  if (isKnownUnit(text)) return true;
-  return /^(?:°\S+|[^\s/,]{0,7}\/[^\s,]{1,12}|pg|s|sec)$/.test(text) && vitalSignIn(text) === undefined;
-}
+const isUnit = (text: string): boolean =>
+  isKnownUnit(text) ||
+  (/^(?:°\S+|[^\s/,]{0,7}\/[^\s,]{1,12}|pg|s|sec)$/.test(text) && vitalSignIn(text) === undefined);
 
 /** Whether a text such as "total/HDL" has only words around its slash, and none of them is a unit or is short like one. */
 const isRatio = (text: string): boolean =>

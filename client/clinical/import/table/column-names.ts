@@ -18,17 +18,9 @@ import {
  */
 export type VitalRole = VitalSign | 'pressure';
 
+export const RANGE_ROLES = ['range', 'low', 'high'] as const;
 /** Columns with details of a laboratory result in the same row. */
-export const LABORATORY_ROLES = [
-  'range',
-  'low',
-  'high',
-  'flag',
-  'status',
-  'specimen',
-  'loinc',
-  'note',
-] as const;
+export const LABORATORY_ROLES = [...RANGE_ROLES, 'flag', 'status', 'specimen', 'loinc', 'note'] as const;
 export type LaboratoryRole = (typeof LABORATORY_ROLES)[number];
 
 /**
@@ -227,18 +219,11 @@ const FILLERS = new Set(
   recorded test`.split(/\s+/),
 );
 
-/**
- * The priority of time columns when a row has several: the time of measurement comes before the time of
- * entry.
- */
-const RANKS = new Map<string, number>();
-const ROLES = new Map<string, ColumnRole>();
-for (const [role, words] of HEADINGS)
-  for (const word of words.split(',')) {
-    const heading = word.replaceAll(/\s+/g, ' ').trim();
-    ROLES.set(heading, role);
-    RANKS.set(heading, RANKS.size);
-  }
+const ROLES = new Map(
+  HEADINGS.flatMap(([role, words]) => words.split(/,\s+/).map((one) => [one.replace(/\s+/g, ' '), role])),
+);
+/** The priority of a row's time columns: the time of measurement comes before the time of entry. */
+const RANKS = new Map([...ROLES.keys()].map((heading, rank) => [heading, rank]));
 
 const ADDED_TIMES = new Set(['tested at', 'tested on']);
 // "Collected Date" is "Date Collected".
@@ -286,7 +271,7 @@ const MEANINGS = new Map<ColumnRole, string>([
 export const meaningOf = (role: ColumnRole): string => MEANINGS.get(role) ?? '';
 
 /** The column meanings offered to the user. Any other known heading is accepted as an answer too. */
-export const COLUMN_MEANINGS: readonly string[] = [...MEANINGS.values(), ...DATE_PARTS, 'ignore'];
+export const COLUMN_MEANINGS: readonly string[] = [...MEANINGS.values(), ...DATE_PARTS, 'skip', 'ignore'];
 export const timeColumnRank = (words: string): number => RANKS.get(words) ?? Number.MAX_SAFE_INTEGER;
 
 /** Words that mark a column as a summary of several readings rather than a reading. */

@@ -32,9 +32,11 @@ import type { TableRow } from './table-row.ts';
 import { KEPT_MAX, reject, type RowValues, type ValueCell, type ValueTable } from './value-table.ts';
 import { lookupOwn } from '../../resource.ts';
 
-const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/;
-const ABOVE_RANGE = /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/;
-const DEVICE_ERROR = /^(?:e|er|err|error|fehler|erreur) ?\d*$/;
+const DEVICE_WORDS = [
+  ['below-range', /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/],
+  ['above-range', /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/],
+  ['error', /^(?:e|er|err|error|fehler|erreur) ?\d*$/],
+] as const;
 const BOTH_PRESSURES = /^(\d{2,3})\s*[/|\\-]\s*(\d{2,3})\s*(.*)$/;
 /** Measures that a day has only once, however often they are written. */
 const DAILY: readonly VitalSign[] = [STEPS, HEIGHT, BODY_MASS_INDEX];
@@ -120,8 +122,9 @@ export class VitalReader {
     const mayRepeat =
       repeats !== 'merge' && (!isTimed || hasPressure) && !DAILY.some((one) => one === column.role);
     // At one time, only another value shows a second measurement.
-    const place = mayRepeat && isTimed ? { occasion: '', cells: values.map((one) => row.peek(one)) } : row;
-    const number = (mayRepeat && equalReadings?.numberOf(key, place, column.index)) || 0;
+    const cellsOf = (): string[] =>
+      isTimed ? values.map((one) => row.peek(one)) : [row.occasion, ...row.cells];
+    const number = (mayRepeat && equalReadings?.numberOf(key, [column.index, ...cellsOf()])) || 0;
     // A device writes 0 for what it has not measured, which is never stored.
     if (number > 0 && repeats === undefined && value > 0) {
       const samples = [`${effective} ${heading} ${row.peek(column)}`];
@@ -297,12 +300,8 @@ function isSameReading(first: CellQuantity, second: CellQuantity, sign: VitalSig
   );
 }
 
-function deviceWord(text: string): DeviceCode | undefined {
-  const words = normalizeHeading(text);
-  if (BELOW_RANGE.test(words)) return 'below-range';
-  if (ABOVE_RANGE.test(words)) return 'above-range';
-  return DEVICE_ERROR.test(words) ? 'error' : undefined;
-}
+const deviceWord = (text: string): DeviceCode | undefined =>
+  DEVICE_WORDS.find(([, pattern]) => pattern.test(normalizeHeading(text)))?.[0];
 
 /** An out-of-range glucose from a device with unknown limits. It is stored without a number. */
 function outOfRange(code: DeviceCode, word: string | undefined): LaboratoryResult {

@@ -2,15 +2,11 @@ import { formatSerialDate, type SpreadsheetEpoch } from './serial-date.ts';
 import type { OfficePackage } from './xlsx-package.ts';
 
 /** Built-in formats, which have an id but no format code in the file (ECMA-376, part 1, 18.8.30). */
-const BUILT_IN: Readonly<Record<number, string>> = {
-  9: '0%',
-  10: '0.00%',
-  ...Object.fromEntries(
-    [14, 15, 16, 17, 27, 28, 29, 30, 31, 36, 50, 51, 52, 53, 54, 57, 58].map((id) => [id, 'y']),
-  ),
-  ...Object.fromEntries([18, 19, 20, 21, 32, 33, 34, 35, 45, 46, 47, 55, 56].map((id) => [id, 'h'])),
-  22: 'y h',
-};
+const BUILT_IN = [
+  ['0%', [9, 10]],
+  ['y', [14, 15, 16, 17, 27, 28, 29, 30, 31, 36, 50, 51, 52, 53, 54, 57, 58]],
+  ['h', [18, 19, 20, 21, 22, 32, 33, 34, 35, 45, 46, 47, 55, 56]],
+] as const;
 
 /** 31 December 9999. */
 const SERIAL_DATE_MAX = 2_958_465;
@@ -26,7 +22,7 @@ const formatOf = (code: string): string =>
 
 /** The cell formats of a workbook, such as `dd.mm.yyyy` or `0%`, in the order of the indexes that its cells use. */
 export async function readCellFormats(parts: OfficePackage, path: string | undefined): Promise<string[]> {
-  const codes = new Map<string, string>();
+  const codes = new Map<string, string>(BUILT_IN.flatMap(([code, ids]) => ids.map((id) => [`${id}`, code])));
   const formats: string[] = [];
   let isOfCells = false;
   await parts.read(path, {
@@ -34,7 +30,7 @@ export async function readCellFormats(parts: OfficePackage, path: string | undef
       const id = attribute('numFmtId') ?? '0';
       if (name === 'numFmt') codes.set(id, attribute('formatCode') ?? '');
       if (name === 'cellXfs') isOfCells = true;
-      if (name === 'xf' && isOfCells) formats.push(formatOf(codes.get(id) ?? BUILT_IN[Number(id)] ?? ''));
+      if (name === 'xf' && isOfCells) formats.push(formatOf(codes.get(id) ?? ''));
     },
     close: (name) => {
       if (name === 'cellXfs') isOfCells = false;

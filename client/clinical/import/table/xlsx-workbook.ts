@@ -3,7 +3,7 @@ import { RecordsError } from '../../records-error.ts';
 import { numberCellText, readCellFormats } from './xlsx-cells.ts';
 import { OfficePackage } from './xlsx-package.ts';
 import type { SpreadsheetEpoch } from './serial-date.ts';
-import type { SourceRow, TablePart } from './table-row.ts';
+import type { SourceRow } from './table-row.ts';
 
 /** Maximum compressed size; tables of measurements are far smaller. */
 export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;
@@ -13,12 +13,6 @@ const COLUMNS_MAX = 16_384;
 /** Maximum cells per sheet, counting the empty cells to the left of a value. */
 const CELLS_MAX = 50_000_000;
 const SHEETS_MAX = 1000;
-
-interface Workbook {
-  readonly sheets: readonly (TablePart & { readonly isHidden: boolean })[];
-  /** The epoch of its serial dates. */
-  readonly daysSince: SpreadsheetEpoch;
-}
 
 /** A merged cell: `top` and `bottom` are lines, and `left` is its first column, from 0. */
 interface MergedCell {
@@ -32,11 +26,12 @@ interface WorkbookParts {
   readonly parts: OfficePackage;
   readonly texts: readonly string[];
   readonly formats: readonly string[];
+  /** The epoch of its serial dates. */
   readonly daysSince: SpreadsheetEpoch;
 }
 
 /** @throws RecordsError `file-damaged`, `breaks-off`, `too-large`; `format-unknown` for other Office files */
-export async function openWorkbook(archive: Uint8Array): Promise<Workbook> {
+export async function openWorkbook(archive: Uint8Array) {
   const parts = await OfficePackage.open(archive);
   const main = (await parts.relationships('')).find(({ type }) => type === 'officeDocument');
   const path = main?.path ?? 'xl/workbook.xml';
@@ -46,7 +41,7 @@ export async function openWorkbook(archive: Uint8Array): Promise<Workbook> {
   let daysSince: SpreadsheetEpoch = 1900;
   await parts.read(path, {
     open: (name, attribute) => {
-      if (name === 'workbookPr' && isTrue(attribute('date1904'))) daysSince = 1904;
+      if (name === 'workbookPr' && /^(?:1|true)$/.test(attribute('date1904') ?? '')) daysSince = 1904;
       if (name !== 'sheet') return;
       const isHidden = (attribute('state') ?? 'visible') !== 'visible';
       if (sheets.push({ name: attribute('name') ?? '', id: attribute('id') ?? '', isHidden }) > SHEETS_MAX)
@@ -61,8 +56,6 @@ export async function openWorkbook(archive: Uint8Array): Promise<Workbook> {
   const rowsOf = (id: string) => () => readRows(shared, related.find((one) => one.id === id)?.path);
   return { daysSince, sheets: sheets.map(({ id, ...sheet }) => ({ ...sheet, rows: rowsOf(id) })) };
 }
-
-const isTrue = (value: string | undefined): boolean => value === '1' || value === 'true';
 
 /** Undoes escapes such as `_x000D_` (part 1, 22.9.2.19), and puts the text on one line. */
 const plainText = (text: string): string =>
