@@ -4,13 +4,16 @@ import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import { rejection, type ParsedItem, type RejectCode, type RejectDetails } from '../import-item.ts';
 import { isSpelledName } from '../stated-person.ts';
-import { namesOtherEvent } from './column-names.ts';
-import { columnKeys, isMeasured, type ImportColumn, type TableHeader } from './header-row.ts';
+import { normalizeHeading, parseMeridiem } from './column-heading.ts';
+import { hasRole, isVitalRole, namesOtherEvent } from './column-names.ts';
+import { doubtIn, parseZoneCell } from './doubts.ts';
+import { columnKeys, hasNamedRows, isMeasured, type ImportColumn, type TableHeader } from './header-row.ts';
 import { isInertColumn, isInertLabel, nameIn, namesOwner } from './inert.ts';
 import { panelColumn } from './layout.ts';
-import { parseTimeCell } from './parse-time.ts';
+import { parseTimeCell, type TimeCell } from './parse-time.ts';
 import { areMost, isNumber, mayHoldPeople, namesTest, someOf } from './proposals.ts';
 import { isOwnersNamePart, PATIENT, tellsPeopleApart, WHO } from './table-people.ts';
+import type { TableImportOptions } from './table-options.ts';
 import { plainText } from './table-row.ts';
 
 /** A result that its heading marks as an earlier one. It is reported and not stored. */
@@ -22,6 +25,9 @@ const NUMBERED_PERSON = new RegExp(`^(?:${WHO})[ _-]?\\d`, 'i');
 /** The one name under such a heading is not the patient's. */
 const STAFF_HEADING =
   /\b(?:lab|laboratory|tech\w*|operator|doctor|physician|provider|nurse|clinic|ward|by)\b/;
+const TIME_REMARK = /\((?!est\.|local|iso|\d\d ?h).*[^\P{L}ymdhstja].*\)/iu;
+/** A heading such as "Weight (0.1 kg)" or "Pulse (30 s)". */
+const SCALED = /\b0[.,]0*1\b|[/*×x] ?(?:10+|15|30)\b|\b(?:10|15|30) ?s(?:ec)?\b/i;
 const GROUPS_MAX = 6;
 const CELLS_MAX = 2_000;
 /** A fraction or a sentence shows that its column holds measurements or remarks. */
@@ -30,16 +36,16 @@ const NO_LABEL = /^[+-]?\d*[.,]\d+(?: ?\D+)?$|^(?:\S+ ){5}/;
 /** The columns that claim the same role for a value, or have a remark that may withdraw their claim. */
 function rivalColumns(columns: readonly ImportColumn[]): ImportColumn[] {
   const of = (role: string): ImportColumn[] => columns.filter((one) => one.role === role && !one.date);
-  const isNamed = columns.some(({ role, words }) => role === 'test' || role === 'kind' || words === 'name');
-  const values = isNamed ? of('value').filter(({ name }) => !EARLIER_RESULT.test(name)) : [];
+  const values = hasNamedRows(columns) ? of('value').filter(({ name }) => !EARLIER_RESULT.test(name)) : [];
   const hasRemark = ({ name, writtenUnit = '' }: ImportColumn): boolean =>
     name.includes('(') || parseTimeCell(writtenUnit)?.date !== undefined;
   const isOddTime = ({ text, zone, meridiem }: ImportColumn): boolean =>
-    /\(.*[^\P{L}ymdhstja].*\)/iu.test(text) && !namesOtherEvent(text) && zone === undefined && !meridiem;
+    TIME_REMARK.test(text) && !namesOtherEvent(text) && zone === undefined && !meridiem;
   return [
     ...(new Set(values.map(({ words }) => words)).size > 1 ? values : values.filter(hasRemark)),
     ...(of('range').length > columns.filter(isMeasured).length ? of('range') : []),
-    ...(of('time').length > 1 ? of('time').filter(isOddTime) : []),
+    ...of('time').filter(isOddTime),
+    ...columns.filter(({ role, text }) => isVitalRole(role) && SCALED.test(text)),
   ];
 }
 
@@ -52,6 +58,8 @@ const isUnderstood = (cell: string): boolean =>
       isInertLabel(cell) ||
       isOtherSpecimen(cell)));
 
+const isReadableTime = (cell: string): boolean => (parseMeridiem(cell) ?? parseZoneCell(cell)) !== undefined;
+
 /** Whether the cells could number a few people, as "P1" and "P2" do. */
 const areFewCodes = (cells: readonly string[]): boolean =>
   cells.length > 1 && cells.length <= GROUPS_MAX && cells.every((cell) => /[1-9]/.test(cell));
@@ -63,7 +71,7 @@ const areApart = (sizes: readonly (readonly [number, number])[]): boolean =>
 /** A column in doubt, with what its cells have shown so far. */
 interface Watched {
   readonly column: ImportColumn;
-  readonly line: number;
+  readonly header: TableHeader;
   /** A column of names is open even if all of its cells are equal. */
   readonly kind: 'rival' | 'component' | 'name' | 'stated' | 'device' | 'unread' | 'inert';
   /** The lowest and the highest weight or height beside each of its first cells. */
@@ -78,7 +86,6 @@ interface Watched {
 export class ColumnQuestions {
   readonly #all = new Map<string, Watched>();
   #current: (readonly [index: number, Watched])[] = [];
-
   #panel: ImportColumn | undefined;
   readonly #pairs = new Set<string>();
   #time: ImportColumn | undefined;
@@ -86,29 +93,39 @@ export class ColumnQuestions {
   #patient: ImportColumn | undefined;
   readonly #days = new Set<string>();
   #sharesDays = false;
+  /** The texts outside the rows, with their lines. */
+  readonly #remarks = new Map<string, number>();
+  #lacksZone = false;
+  #latestHour = 0;
 
   /** Begins to watch the columns under a heading. */
-  watch({ line, columns, headings }: TableHeader): void {
+  watch(header: TableHeader): void {
+    const { line, columns, headings } = header;
     const keys = columnKeys(headings);
     const rivals = rivalColumns(columns);
+    const naming = hasRole(columns, 'value') && columns.findLast(({ role }) => role === 'kind');
     this.#panel = panelColumn(columns);
     this.#size = columns.find(({ role }) => role === WEIGHT || role === HEIGHT);
     this.#time = columns.find(({ role }) => role === 'time');
     this.#patient = columns.find(({ role, words }) => role === 'person' && PATIENT.test(words));
     const kindOf = (column: ImportColumn): Watched['kind'] | undefined => {
+      if (column.role === 'zone' || column.role === 'meridiem') return 'inert';
+      if (column.answer !== undefined) return undefined;
       if (rivals.includes(column)) return 'rival';
+      if (isVitalRole(column.role) || column.role === 'time') this.addRemark(column.text, line);
+      if (hasRole([column], 'note', 'status', 'kind') && column !== naming) return 'inert';
       if (this.#panel && column.role === 'test' && column !== this.#panel) return 'component';
-      if (column.role !== undefined || tellsPeopleApart([column])) return undefined;
+      if (column.role !== undefined || tellsPeopleApart(column)) return undefined;
       if (DEVICE_HEADING.test(column.words)) return 'device';
-      if (isInertColumn(column)) return this.#size && column.writtenUnit === undefined ? 'inert' : undefined;
+      if (isInertColumn(column)) return 'inert';
       if (isOwnersNamePart(column)) return 'stated';
       return /\bname$/.test(column.words) ? 'name' : 'unread';
     };
     this.#current = columns.flatMap((column) => {
-      const kind = column.answer === undefined ? kindOf(column) : undefined;
+      const kind = kindOf(column);
       if (kind === undefined) return [];
       const key = keys[column.index] ?? '';
-      const watched = this.#all.get(key) ?? { column, line, kind, cells: new Set(), sizes: new Map() };
+      const watched = this.#all.get(key) ?? { column, header, kind, cells: new Set(), sizes: new Map() };
       this.#all.set(key, watched);
       return [[column.index, watched]];
     });
@@ -139,7 +156,7 @@ export class ColumnQuestions {
       if (isNew && (kind === 'unread' || kind === 'inert')) watched.isHarmless = NO_LABEL.test(cell);
       const size = Number.parseFloat(fields[this.#size?.index ?? -1] ?? '');
       const [low, high] = watched.sizes.get(cell) ?? [size, size];
-      if (size > 0 && cell !== '' && watched.sizes.size <= GROUPS_MAX)
+      if (size > 0 && cell !== '' && !column.role && !column.writtenUnit && watched.sizes.size <= GROUPS_MAX)
         watched.sizes.set(cell, [Math.min(low, size), Math.max(high, size)]);
       // A number that never recurs only identifies its row. An id beside the patient's name is a test's or a visit's.
       if (!watched.hasLabel && isNew !== /\d/.test(cell))
@@ -155,15 +172,43 @@ export class ColumnQuestions {
     }
   }
 
-  get questions(): ParsedItem[] {
-    return [...this.#all].flatMap(([key, watched]): ParsedItem[] => {
-      const { column, kind, line, hasLabel, isHarmless, cells } = watched;
+  addRemark(text: string, line: number): void {
+    if (this.#remarks.size < CELLS_MAX) this.#remarks.set(text, line);
+  }
+
+  addTime({ clock, zone }: TimeCell, line: number): void {
+    this.#latestHour = Math.max(this.#latestHour, clock?.hour ?? 0);
+    this.#lacksZone ||= clock !== undefined && zone === undefined;
+    if (clock?.unknownZone) this.addRemark(`time zone: ${clock.unknownZone}`, line);
+  }
+
+  /** A zone matters only to times without one, and an afternoon only if no time is past noon. */
+  #matters(doubt: ReturnType<typeof doubtIn>): boolean {
+    if (doubt === 'am pm') return this.#latestHour > 0 && this.#latestHour < 13;
+    return doubt === 'time zone' ? this.#lacksZone : doubt !== undefined;
+  }
+
+  questions({ lines = {}, zone, members = [] }: TableImportOptions): ParsedItem[] {
+    for (const text of members) this.addRemark(text, 1);
+    const remarks = [...this.#remarks].flatMap(([column, line]) => {
+      const [, label = column, text = column] = /^([^:]+): (.+)/.exec(column) ?? [];
+      const doubt = isOtherSpecimen(text) ? 'skip' : doubtIn({ words: normalizeHeading(label) }, text, []);
+      // `TableTitles` asks about the goals, people and specimens in a table's own lines, and can skip their rows.
+      const isOpen = members.includes(column)
+        ? lines[column] !== 'ignore'
+        : doubt !== 'skip' && !lines[column];
+      // Without a zone, the zone itself is asked for.
+      if (!isOpen || !this.#matters(doubt) || (doubt === 'time zone' && (zone ?? text) === text)) return [];
+      return rejection(line, 'line-unclear', { column, choices: ['ignore'] });
+    });
+    const columns = [...this.#all].flatMap(([key, watched]): ParsedItem[] => {
+      const { column, kind, header, hasLabel, isHarmless, cells } = watched;
       const filled = [...cells].filter((cell) => !isBlankCell(cell));
       const samples = someOf(filled);
       const ask = (code: RejectCode, proposed?: string | false, more?: RejectDetails): ParsedItem[] => [
-        rejection(line, code, { column: key, samples, ...(proposed && { proposed }), ...more }),
+        rejection(header.line, code, { column: key, samples, ...(proposed && { proposed }), ...more }),
       ];
-      if (kind === 'rival' || kind === 'component')
+      if (['rival', 'component'].includes(kind))
         return filled.length === 0 ? [] : ask('column-rival', this.#rivalProposal(watched, filled));
       const owners =
         kind === 'device' ? filled.filter((cell) => !titlesOtherSpecimen(cell) && namesOwner(cell)) : [];
@@ -175,8 +220,7 @@ export class ColumnQuestions {
       const mayNamePerson =
         hasTwoBodies ||
         areNumberedPeople ||
-        kind === 'name' ||
-        kind === 'stated' ||
+        ['name', 'stated'].includes(kind) ||
         (column.words === 'id' && filled.length > 1) ||
         (watched.hasName === true &&
           filled.length === 1 &&
@@ -188,17 +232,19 @@ export class ColumnQuestions {
       const mayDivide =
         cells.size > 1 &&
         (watched.hasName || this.#sharesDays || ID_HEADING.test(column.words) || areFewCodes(filled));
+      const person = mayNamePerson && { mayNamePerson };
+      const doubts = Map.groupBy(filled, (cell) => doubtIn(column, cell, header.columns));
+      const [doubt, some = []] = [...doubts].find(([one]) => this.#matters(one)) ?? [];
+      const isReadable = doubt === 'skip' || some.every(isReadableTime);
+      if (doubt) return ask('column-unclear', isReadable && doubt, { samples: someOf(some), ...person });
       // The owner's only name is compared with the patient's.
-      const isSettled =
-        kind === 'inert' ||
-        kind === 'device' ||
-        (kind === 'stated' && filled.length < 2) ||
-        !hasLabel ||
-        isHarmless;
+      const isOpen = kind === 'stated' ? filled.length > 1 : ['unread', 'name'].includes(kind);
+      const isSettled = !isOpen || !hasLabel || isHarmless;
       if (!hasTwoBodies && !areNumberedPeople && (isSettled || !(mayDivide || mayNamePerson))) return [];
       const proposed = mayHoldPeople(column) ? 'person' : !mayNamePerson && !names.some(Boolean) && 'ignore';
-      return ask('column-unclear', proposed, mayNamePerson ? { mayNamePerson } : {});
+      return ask('column-unclear', proposed, { ...person });
     });
+    return [...remarks, ...columns];
   }
 
   /** Of several values, the only one with numbers is likely to be the result. */

@@ -127,6 +127,8 @@ async function readOnce(
     if (!isUnreadable(error)) throw error;
     survey.isRefused = true;
   }
+  if (survey.hasHeading && !options.isKnownApp)
+    survey.questions.unshift(...survey.columns.questions(options));
   if (!survey.hasValue) survey.questions.push(...survey.ifEmpty);
   if (!survey.hasNamedTable && survey.unnamed[0]) {
     survey.questions.push(...survey.unnamed);

@@ -10,7 +10,7 @@ import { statedPerson, type StatedPerson } from '../stated-person.ts';
 import { readAllBytes, type ByteSource } from '../../streams/byte-reader.ts';
 import { hasPlannedWord, parseHeading } from './column-heading.ts';
 import { hasRole, isVitalRole, namesOtherEvent } from './column-names.ts';
-import { ownerIn, saysNothing } from './json-owner.ts';
+import { membersIn, ownerIn, saysNothing } from './json-owner.ts';
 import { isUnreadable } from './first-pass.ts';
 import { readParts } from './table-parts.ts';
 import { COLUMNS_MAX, LIST_CELL, type SourceRow, type TablePart } from './table-row.ts';
@@ -32,14 +32,14 @@ function* cellsOf(
     // A JSON number has no thousands separator. Add a fourth decimal so that `1.250` cannot be misread as
     // having one.
     else if (typeof value === 'number') yield [path, String(value).replace(/\.\d{3}$/, '$&0')];
-    else if (
-      isFlagList(value) &&
-      parseHeading(path.filter((one) => !saysNothing(one)).join('.')).role === 'flag'
-    )
+    else if (isFlagList(value) && parseHeading(nameOf(path)).role === 'flag')
       yield [path, `${LIST_CELL} ${value.flatMap(flagTexts).join('\0')}`];
     else yield [path, value === null || (Array.isArray(value) && value.length === 0) ? '' : LIST_CELL];
   }
 }
+
+/** The keys of a path, except those that only group values. */
+const nameOf = (path: readonly string[]): string => path.filter((key) => !saysNothing(key)).join('.');
 
 const flagTexts = (flag: unknown): unknown[] =>
   (isObject(flag) ? [flag['code'], flag['text'], flag['display']] : [flag]).filter(
@@ -86,17 +86,14 @@ function* rowsOf(list: readonly JsonObject[], owner: StatedPerson | undefined): 
   }
 }
 
-interface JsonList extends TablePart {
-  readonly owner: StatedPerson | undefined;
-}
+type JsonList = TablePart & { readonly owner: StatedPerson | undefined };
 
 /** Yields the lists of objects in a file (or the file itself if it is one), named by their paths. */
 function* listsIn(value: unknown, path: readonly string[] = [], owner?: StatedPerson): Generator<JsonList> {
   const rows = Array.isArray(value) ? objectsOf(value) : [];
-  if (rows.length > 0) {
-    const named = path.filter((name) => !saysNothing(name));
-    yield { name: (named.length > 0 ? named : path).join('.'), owner, rows: () => [rowsOf(rows, owner)] };
-  } else if (isObject(value) && path.length < DEPTH_MAX) {
+  if (rows.length > 0)
+    yield { name: nameOf(path) || path.join('.'), owner, rows: () => [rowsOf(rows, owner)] };
+  else if (isObject(value) && path.length < DEPTH_MAX) {
     const nearest = ownerIn(value, owner);
     for (const [name, inner] of Object.entries(value)) yield* listsIn(inner, [...path, name], nearest);
   }
@@ -128,7 +125,7 @@ export async function* parseJsonTable(
   const items =
     upload !== undefined && upload.lists.length <= LISTS_MAX && isUnderstood(upload)
       ? importAppUpload(upload, options, (name) => tryReadList(byName.get(name), options))
-      : readParts(lists, { ...options, source: 'json' });
+      : readParts(lists, { ...options, source: 'json', members: isObject(value) ? membersIn(value) : [] });
   const owners = new Set(lists.map(({ owner }) => JSON.stringify(owner)));
   const owner = owners.size === 1 ? lists[0]?.owner : undefined;
   for await (const item of items) yield owner ? withOwner(item, owner) : item;

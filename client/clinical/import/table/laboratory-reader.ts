@@ -3,6 +3,7 @@ import { analyteByName } from '../../laboratory/analytes.ts';
 import type { ParsedItem } from '../import-item.ts';
 import type { ColumnHeading } from './column-heading.ts';
 import { columnRoleFor, LABORATORY_ROLES, withRole, type ColumnRole } from './column-names.ts';
+import { COMPARATOR } from './doubts.ts';
 import { earlierResults, laboratoryResult, WITHOUT_EXPONENTS } from './laboratory-result.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { LIST_CELL, withNumbersAsWritten } from './table-row.ts';
@@ -80,13 +81,13 @@ function mayDescribeOther(table: ValueTable, cell: ValueCell, role: ColumnRole):
 
 /** Whether a row with a column for each date has a later number under the same status column. */
 function hasLaterResult(table: ValueTable, { row, column }: ValueCell): boolean {
-  const { values, order, nowMs } = table.layout;
+  const { values, order } = table.layout;
   return values.some(
     (other) =>
       // A word such as "pending" must not take the flag from a result.
       /^[<>≤≥=\s-]*[.,]?\d/.test(row.peek(other)) &&
       table.companion(other, 'status') === table.companion(column, 'status') &&
-      localMsIn(other.date, order, nowMs) > localMsIn(column.date, order, nowMs),
+      localMsIn(other.date, order) > localMsIn(column.date, order),
   );
 }
 
@@ -96,7 +97,7 @@ function takeResult({ layout: { columns, values }, rules }: ValueTable, { row, c
   const comparator = columns.find(
     (other) =>
       (values.length === 1 || other.index === column.index - 1) &&
-      /^(?:result |value )?(?:operator|comparator|qualifier|modifier|prefix)$/.test(other.words) &&
+      COMPARATOR.test(other.words) &&
       rules.isComparator(row.peek(other)),
   );
   return /^[\d.]/.test(text) ? row.peek(comparator) + text : text;

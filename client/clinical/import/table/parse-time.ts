@@ -15,6 +15,8 @@ export interface Clock {
   readonly minute: number;
   readonly second: number;
   readonly fraction: string;
+  /** A name after the time that may be any of several zones, such as IST. */
+  readonly unknownZone?: string;
 }
 
 /** The parsed parts of a time cell. The zone comes from the text that follows the time. */
@@ -192,7 +194,8 @@ export function parseTimeCell(cell: string): TimeCell | undefined {
   const hour = half === undefined ? said : (said % 12) + (half.startsWith('p') ? 12 : 0);
   const zone = parseZoneName(match[6] ?? '');
   const clock = { hour, minute: Number(match[2]), second: Number(match[3] ?? 0), fraction: match[4] ?? '' };
-  return { ...date, clock, ...(zone === undefined ? {} : { zone }) };
+  if (zone !== undefined) return { ...date, clock, zone };
+  return { ...date, clock: match[6] ? { ...clock, unknownZone: match[6] } : clock };
 }
 
 /** Infers the order of day and month from a numeric date with a day above 12. */
@@ -244,12 +247,8 @@ export function zonedTimeIn(text: string): string | undefined {
 }
 
 /** The wall-clock time of a cell, by which it can be sorted. NaN if it is invalid. */
-export function localMsIn(
-  written: TimeCell | undefined,
-  order: DateOrder | undefined,
-  nowMs: number,
-): number {
-  const time = written && toFhirDateTime(written, { zone: 0, order }, nowMs);
+export function localMsIn(written: TimeCell | undefined, order: DateOrder | undefined): number {
+  const time = written && toFhirDateTime(written, { zone: 0, order }, Date.now());
   return time && 'iso' in time ? time.localMs : Number.NaN;
 }
 

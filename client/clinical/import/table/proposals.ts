@@ -89,10 +89,10 @@ function evidentMeaning(
     return 'blood pressure';
   if (areMost(cells, (cell) => /^[^\s@]+@[^\s@]+$/.test(cell))) return 'person';
   if (areMost(cells, titlesOtherSpecimen)) return 'specimen';
-  if (lacks('zone') && areMost(cells, (cell) => /^“?[+-]\d\d:\d\d”?$/.test(cell))) return 'time zone';
   if (lacks('test') && areMost([...new Set(cells)], namesTest)) return 'test name';
-  if (lacks('unit') && areMost(cells, (cell) => cell.includes('/') && parseLabUnit(cell) !== undefined))
-    return 'unit';
+  const isUnit = (cell: string): boolean =>
+    /^(?:%|\D.+|.+\/.+)$/.test(cell) && !!(knownUnit(cell) ?? parseLabUnit(cell));
+  if (lacks('unit') && areMost(cells, isUnit)) return 'unit';
   if (lacks('range') && areMost(cells, (cell) => /^[\d.]+ ?[-–] ?[\d.]+$/.test(cell)) && !lacks('test'))
     return 'reference range';
   const isMass = fitsSign(knownUnit(column.text) ?? '', WEIGHT);

@@ -2,12 +2,12 @@
 import { DAY_MS, MINUTE_MS } from '#base';
 import { normalizeHeading, parseMeridiem, type Meridiem } from './column-heading.ts';
 import { isAggregateHeading } from './column-names.ts';
+import { parseZoneCell } from './doubts.ts';
 import type { TableLayout } from './layout.ts';
 import {
   EARLIEST_ZONE,
   isInFuture,
   parseTimeCell,
-  parseZoneName,
   toFhirDateTime,
   type Clock,
   type FhirTime,
@@ -39,7 +39,8 @@ interface CurrentDay {
 export class RowTimeReader {
   readonly group: TimeGroup;
   readonly #layout: TableLayout;
-
+  /** The last row's time, with what its table says about it. */
+  last: TimeCell | undefined;
   #current: CurrentDay | undefined;
   /** The columns that gave the current day. */
   #source: TimeGroup;
@@ -62,6 +63,7 @@ export class RowTimeReader {
     if (written === undefined) return BAD_TIME;
     if (written.isOpen && this.#layout.needsOrder) return { fault: 'date-order-missing' };
     const time = this.#layout.format?.days ? dayOf(written) : this.#zoned(written, row);
+    this.last = time;
     const { zone, nowMs } = this.#layout;
     const order = this.#source === this.group ? this.#layout.order : this.#layout.fallbackOrder;
     const rules = { zone: zone ?? EARLIEST_ZONE, order: order ?? this.#source.date?.order };
@@ -170,7 +172,7 @@ export class RowTimeReader {
 
 /** A row's zone. Earlier releases ignored one in quotation marks, so it counts only once the user has named its column. */
 const zoneIn = (row: TableRow, { zone }: TableLayout['at']) =>
-  parseZoneName(zone?.answer ? row.peek(zone).replaceAll(/[“”]/g, '') : row.peek(zone));
+  zone && (zone.answer || !row.peek(zone).includes('“')) ? parseZoneCell(row.peek(zone)) : undefined;
 
 /** Applies AM, PM or evening to a time. Returns undefined if the time contradicts it. */
 function inHalf(clock: Clock, half: Meridiem): Clock | undefined {

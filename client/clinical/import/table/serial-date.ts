@@ -23,7 +23,10 @@ export function formatSerialDate(days: number, since: SpreadsheetEpoch, hasClock
   return hasClock ? iso.slice(0, 19).replace('T', ' ') : iso.slice(0, 10);
 }
 
-export const parseSerialDate = (cell: string): number => Number(cell.replace(',', '.'));
+const parseSerialDate = (cell: string): number => Number(cell.replace(',', '.'));
+
+export const withSerialDate = (cell: string, since: SpreadsheetEpoch | undefined): string =>
+  since && isSerialDate(cell) ? formatSerialDate(parseSerialDate(cell), since) : cell;
 
 /**
  * The only epoch that puts none of these days in the future; undefined if both qualify or there are no dates.

@@ -23,6 +23,8 @@ export interface TableImportOptions extends Omit<TableHints, 'caption'> {
   readonly surveying?: TableSurvey;
   /** The findings of the first pass over this table. @internal */
   readonly survey?: TableSurvey | undefined;
+  /** The members of a JSON file around its lists. @internal */
+  readonly members?: readonly string[];
   /** The details on the workbook's cover sheet. @internal */
   readonly cover?: StatedPerson | undefined;
 }

@@ -1,6 +1,6 @@
 /** Assigns time columns to value columns. */
 import { parseMeridiem } from './column-heading.ts';
-import { isEntryTime, timeColumnRank } from './column-names.ts';
+import { isEntryTime, namesOtherEvent, timeColumnRank } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
 import { parseTimeCell, type TimeCell } from './parse-time.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
@@ -203,6 +203,13 @@ function hasOtherDays(one: ImportColumn, other: ImportColumn | undefined, rows: 
     .filter((days) => !days.includes(undefined));
   return 2 * pairs.filter(([a, b]) => a !== b).length > pairs.length;
 }
+
+/** Whether a form's local timestamps are on other days than a column of bare dates, which it may have asked for. */
+export const isOtherThanSent = (day: ImportColumn, stamp: ImportColumn, rows: SampleRows): boolean =>
+  /stamp|stempel|temporal|horodat/.test(stamp.words) &&
+  !(isEntryTime(day.words) || namesOtherEvent(`(${day.text}`)) &&
+  / [\d:]+(?: ?[AP]M)?$/.test(rows[0]?.[stamp.index] ?? '') &&
+  rows.some((row) => /^[^:]{6,}$/.test(row[day.index] ?? '') && hasOtherDays(day, stamp, [row]));
 
 /** Whether written times of day are those of a column of Unix times in most rows, but not in all, even with summer time. */
 export function contradictsUnixTime(written: ImportColumn, unix: ImportColumn, rows: SampleRows): boolean {

@@ -10,14 +10,12 @@ import {
   LOINC,
   STEPS,
   SYSTOLIC,
-  TEMPERATURE,
   type VitalSign,
 } from '../../codes/vital-sign-codes.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { observationItem, type ReadingForm } from '../observation-item.ts';
 import { fitsSign, normalizeHeading } from './column-heading.ts';
 import type { DeviceCode } from './device-formats.ts';
-import type { ImportColumn } from './header-row.ts';
 import { interpretation } from './laboratory-result.ts';
 import { givenUnit, type ValueColumn } from './layout.ts';
 import {
@@ -27,7 +25,6 @@ import {
   parseQuantityCell,
   type CellQuantity,
 } from '../../datatypes/parse-value.ts';
-import { isPlaceWord } from './qualifiers.ts';
 import type { TableRow } from './table-row.ts';
 import { KEPT_MAX, reject, type RowValues, type ValueCell, type ValueTable } from './value-table.ts';
 import { lookupOwn } from '../../resource.ts';
@@ -95,11 +92,6 @@ export class VitalReader {
     if (typeof sign !== 'object') return yield* this.#bothPressures(cell);
     if (sign === SYSTOLIC || sign === DIASTOLIC) return yield* this.#awaitOtherHalf(yield* this.#half(cell));
     const { options, warnings } = this.#table;
-    const qualifier = sign === TEMPERATURE && !this.#isConfirmed(column) ? this.#placeIn(row) : undefined;
-    if (qualifier !== undefined) {
-      row.take(column);
-      return warnings.add('column-qualified', row.line, { column: column.text, qualifier });
-    }
     const quantity = yield* this.#quantity(cell, sign);
     if (quantity === undefined) return;
     if (sign === STEPS && options.stepDays?.isCountedBy(options.name ?? '', effective) === false)
@@ -135,26 +127,6 @@ export class VitalReader {
     const about = { column: heading, ...(unit === undefined ? {} : { unit }) };
     const extras = { notes: () => this.#table.rowContext(cell).notes, earlier: isNumbered ? [] : earlier };
     return observationItem(cell, { key: isNumbered ? `${key}|${number}` : key, make }, about, extras);
-  }
-
-  /** Whether the user has named a column whose heading already says the same. */
-  #isConfirmed({ text, words, role }: ValueColumn): boolean {
-    return (
-      this.#table.nameOf(text).role === role &&
-      Object.keys(this.#table.options.columns ?? {}).some((heading) =>
-        [words, normalizeHeading(text)].includes(normalizeHeading(heading)),
-      )
-    );
-  }
-
-  /** Finds a measurement site such as "Skin" or "room" in a row with a temperature. */
-  #placeIn(row: TableRow): string | undefined {
-    const isSite = ({ role, words }: ImportColumn): boolean =>
-      role === 'kind' || /\b(?:site|location|place|position|sensor|ort|messort)\b/.test(words);
-    return this.#table.layout.columns
-      .filter(isSite)
-      .map((column) => row.peek(column))
-      .find((text) => normalizeHeading(text).split(' ').some(isPlaceWord));
   }
 
   /**

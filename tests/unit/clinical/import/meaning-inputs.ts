@@ -51,7 +51,7 @@ const NAMES: readonly ImportTestCase[] = [
   table('qualifiers that change the meaning', 'Date,Temperature (room) (°C),Glucose (target) [mg/dL],Target systolic,Pulse | 2026-03-13,26,110,130,66', ['Heart rate 66'], ['Temperature (room) (°C) column-qualified', 'Glucose (target) [mg/dL] column-qualified', 'Target systolic column-qualified']),
   table('qualifiers that do not', 'Date,"Glucose (fasting, mmol/L)",Temperature (ear),Morning weight (kg) | 2026-03-13,5.4,36.8,71.4', ['glucose 5.4', 'temperature 36.8', 'weight 71.4']),
   table('a qualified column that an answer names', 'Date,Weight (new scale) (kg) | 2026-03-13,71.4', ['weight 71.4'], [], { answers: ['--column', 'Weight (new scale) (kg)=weight'] }),
-  table('a site in each row', 'Date,Site,Temperature (°C) | 2026-03-13,Ear,36.8 | 2026-03-13,Skin,33.1', ['temperature 36.8'], ['Site column-unknown', 'Temperature (°C) column-qualified']),
+  table('a site in each row', 'Date,Site,Temperature (°C) | 2026-03-13,Ear,36.8 | 2026-03-13,Skin,33.1', [], ['Site column-unclear', 'table-unclear']),
   table('a goal in a row', 'Date,Type,Weight (kg) | 2026-03-13,Goal,75 | 2026-03-13,,91.2', ['weight 91.2'], ['Type not-a-reading']),
   table('ketones from a glucose meter', 'Date,Type,Glucose,Glucose unit | 2026-03-13,Ketone,1.4,mmol/L | 2026-03-13,,5.4,mmol/L', ['glucose 5.4'], ['Type not-a-reading']),
   table('lifted weights', 'Date,Exercise Name,Set Order,Weight (kg),Reps | 2026-03-13 18:00:00,Squat,1,120,5', [], ['Exercise Name column-unknown', 'Set Order column-unknown', 'Weight (kg) column-qualified', 'Reps column-unknown', NO_MEASURE]),

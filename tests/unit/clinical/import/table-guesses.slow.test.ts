@@ -627,8 +627,6 @@ it.each<[string, string, string[], object?]>([
     `Date,BP,Category|${DAY},150/95,Hypertension Stage 2|${NEXT},125/75,Elevated`,
     ['150/95', `125/75 ${NEXT}`],
   ],
-  ['an unread column of offsets', `Time,Pulse,tzOffset|${DAY} 07:49,60,-04:00`, ['time zone?']],
-  ['offsets in quotation marks', `Time,Pulse,tzOffset|${DAY} 07:49,60,“-04:00”`, ['time zone?']],
   [
     'offsets in quotation marks, once their column is named',
     `Time,Pulse,tzOffset|${DAY} 07:49,60,“-04:00”`,
