@@ -28,7 +28,6 @@ const OTHERS: readonly (readonly [signature: string, is: string, offset?: number
   ['PK\u0005\u0006', 'an empty archive'],
   ['Rar!', NO_ARCHIVE],
   ["7z\u00BC\u00AF'", NO_ARCHIVE],
-
   ['ftyp', 'a picture or video', 4],
   ['ustar\0', NO_ARCHIVE, 257],
   ['ustar  \0', NO_ARCHIVE, 257],
@@ -112,8 +111,9 @@ function kindOfXml(text: string): DetectedFormat {
 }
 
 function kindOfJson(text: string, isWhole: boolean, name: string): DetectedFormat {
-  // Every FHIR resource has a `resourceType`; lists of objects without one are readings from an app.
-  if (!text.includes('"resourceType"') && /^\[\s*\{|:\s*\[\s*\{/.test(text)) return 'json';
+  // Every FHIR resource has a `resourceType`; without one, lists of objects and dates as keys are an app's readings.
+  if (!text.includes('"resourceType"') && /(?:^|:\s*)\[\s*\{|\{\s*"\d{1,4}[-./]\d\d?[-./]\d/.test(text))
+    return 'json';
   const end = text.indexOf('\n');
   const isNamedLines = /\.(?:ndjson|jsonl)$/i.test(name);
   // A single line is either a bundle or the first record of an NDJSON file.

@@ -11,6 +11,7 @@ import { readAllBytes, type ByteSource } from '../../streams/byte-reader.ts';
 import { hasPlannedWord, parseHeading } from './column-heading.ts';
 import { hasRole, isVitalRole, namesOtherEvent } from './column-names.ts';
 import { membersIn, ownerIn, saysNothing } from './json-owner.ts';
+import { isDateCell } from './proposals.ts';
 import { isUnreadable } from './first-pass.ts';
 import { readParts } from './table-parts.ts';
 import { COLUMNS_MAX, LIST_CELL, type SourceRow, type TablePart } from './table-row.ts';
@@ -88,9 +89,16 @@ function* rowsOf(list: readonly JsonObject[], owner: StatedPerson | undefined): 
 
 type JsonList = TablePart & { readonly owner: StatedPerson | undefined };
 
+/** The rows of a list, or of an object whose keys are dates and that holds no tables. */
+function rowsIn(value: unknown): JsonObject[] {
+  if (!isObject(value)) return objectsOf(value);
+  if (!Object.keys(value).every(isDateCell) || JSON.stringify(value).includes('[{')) return [];
+  return Object.entries(value).map(([date, one]) => ({ date, ...(isObject(one) ? one : { value: one }) }));
+}
+
 /** Yields the lists of objects in a file (or the file itself if it is one), named by their paths. */
 function* listsIn(value: unknown, path: readonly string[] = [], owner?: StatedPerson): Generator<JsonList> {
-  const rows = Array.isArray(value) ? objectsOf(value) : [];
+  const rows = rowsIn(value);
   if (rows.length > 0)
     yield { name: nameOf(path) || path.join('.'), owner, rows: () => [rowsOf(rows, owner)] };
   else if (isObject(value) && path.length < DEPTH_MAX) {

@@ -213,6 +213,9 @@ it.each<[string, string, string[], object?]>([
   ['an evening on a clock of 24 hours', `Time,Pulse,Period|${DAY} 19:49,60,Evening`, [`60 ${EVENING}`]],
   ['the time of an export', `Exported ${NEXT} 08:05 PM UTC|Time,Pulse|${EARLY},60`, [`60 ${AT}`]],
   ['a form that was sent on its day', `Timestamp,Date,Pulse|${EARLY},${DAY},60`, [`60 ${AT}`]],
+  ['numbers under dates', `{"pulse":{"${DAY}":60,"${NEXT}":61}}`, ['60', `61 ${NEXT}`]],
+  ['objects under dates', `{"${DAY}":{"pulse":60,"steps":900}}`, ['60', '900']],
+  ['lists with their own dates under dates', `{"${NEXT}":[{"date":"${DAY}","pulse":60}]}`, ['60']],
 ])('reads %s without a question', async (_, table, expected, answers) => {
   expect(await outcomeOf(table, answers)).toEqual(expected);
 });
