@@ -49,6 +49,10 @@ export const NIGHTSCOUT = {
   },
 };
 
+/** Under other headings, or none, Nightscout's rows are known by their type or their trend. */
+export const isSensorError = (milligrams: number, cells: readonly string[]): boolean =>
+  milligrams <= 12 && cells.some((cell) => /^(?:sgv|Flat|NOT.COMPUTABLE|\w+[a-z](?:Up|Down))$/.test(cell));
+
 /** xDrip+'s own export has the same codes, and its maximum of 400 means HIGH. */
 const XDRIP = {
   range: DEXCOM_RANGE,

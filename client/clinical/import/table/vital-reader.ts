@@ -15,7 +15,7 @@ import {
 import type { ParsedItem } from '../import-item.ts';
 import { observationItem, type ReadingForm } from '../observation-item.ts';
 import { fitsSign, normalizeHeading } from './column-heading.ts';
-import type { DeviceCode } from './device-formats.ts';
+import { isSensorError, type DeviceCode } from './device-formats.ts';
 import { interpretation } from './laboratory-result.ts';
 import { givenUnit, type ValueColumn } from './layout.ts';
 import {
@@ -140,7 +140,8 @@ export class VitalReader {
     const written = this.#written(row, column, sign);
     const unit = this.#understood(written?.unit ?? this.#unitOf(cell, sign), column, sign);
     const code = written ? format?.codeOf?.(written.value, unit ?? '', column.words) : deviceWord(text);
-    if (code === 'error') yield reject(cell, 'device-error');
+    if (code === 'error' || (written && unit === 'mg/dL' && isSensorError(written.value, row.cells)))
+      yield reject(cell, 'device-error');
     else if (unit === null) yield reject(cell, 'ambiguous');
     else if (code !== undefined) {
       const range = sign === GLUCOSE ? lookupOwn(format?.range ?? {}, unit ?? '') : undefined;

@@ -216,6 +216,16 @@ it.each<[string, string, string[], object?]>([
   ['numbers under dates', `{"pulse":{"${DAY}":60,"${NEXT}":61}}`, ['60', `61 ${NEXT}`]],
   ['objects under dates', `{"${DAY}":{"pulse":60,"steps":900}}`, ['60', '900']],
   ['lists with their own dates under dates', `{"${NEXT}":[{"date":"${DAY}","pulse":60}]}`, ['60']],
+  [
+    "a sensor's error code that OpenAPS repeats",
+    `date,sgv,glucose,direction|${DAY},10,10,Flat`,
+    ['device-error', 'device-error'],
+  ],
+  [
+    "a sensor's error code under another heading",
+    `Date,BG (mg/dL),Trend|${DAY},10,NOT COMPUTABLE`,
+    ['device-error'],
+  ],
 ])('reads %s without a question', async (_, table, expected, answers) => {
   expect(await outcomeOf(table, answers)).toEqual(expected);
 });
