@@ -13,7 +13,6 @@ import { panelColumn } from './layout.ts';
 import { parseTimeCell, type TimeCell } from './parse-time.ts';
 import { areMost, isNumber, mayHoldPeople, namesTest, someOf } from './proposals.ts';
 import { isOwnersNamePart, PATIENT, tellsPeopleApart, WHO } from './table-people.ts';
-import type { TableImportOptions } from './table-options.ts';
 import { plainText } from './table-row.ts';
 
 /** A result that its heading marks as an earlier one. It is reported and not stored. */
@@ -67,6 +66,8 @@ const areFewCodes = (cells: readonly string[]): boolean =>
 /** Whether a few groups of weights or heights are too far apart to be one body's. */
 const areApart = (sizes: readonly (readonly [number, number])[]): boolean =>
   sizes.length <= GROUPS_MAX && sizes.some(([low]) => sizes.some(([, high]) => low > 1.15 * high));
+
+type Known = Readonly<{ lines?: Record<string, string>; zone?: string; members?: readonly string[] }>;
 
 /** A column in doubt, with what its cells have shown so far. */
 interface Watched {
@@ -188,7 +189,7 @@ export class ColumnQuestions {
     return doubt === 'time zone' ? this.#lacksZone : doubt !== undefined;
   }
 
-  questions({ lines = {}, zone, members = [] }: TableImportOptions): ParsedItem[] {
+  questions({ lines = {}, zone, members = [] }: Known): ParsedItem[] {
     for (const text of members) this.addRemark(text, 1);
     const remarks = [...this.#remarks].flatMap(([column, line]) => {
       const [, label = column, text = column] = /^([^:]+): (.+)/.exec(column) ?? [];
