@@ -10,14 +10,12 @@ import {
   LOINC,
   STEPS,
   SYSTOLIC,
-  TEMPERATURE,
   type VitalSign,
 } from '../../codes/vital-sign-codes.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { observationItem, type ReadingForm } from '../observation-item.ts';
 import { fitsSign, normalizeHeading } from './column-heading.ts';
-import type { DeviceCode } from './device-formats.ts';
-import type { ImportColumn } from './header-row.ts';
+import { isSensorError, type DeviceCode } from './device-formats.ts';
 import { interpretation } from './laboratory-result.ts';
 import { givenUnit, type ValueColumn } from './layout.ts';
 import {
@@ -27,14 +25,15 @@ import {
   parseQuantityCell,
   type CellQuantity,
 } from '../../datatypes/parse-value.ts';
-import { isPlaceWord } from './qualifiers.ts';
 import type { TableRow } from './table-row.ts';
 import { KEPT_MAX, reject, type RowValues, type ValueCell, type ValueTable } from './value-table.ts';
 import { lookupOwn } from '../../resource.ts';
 
-const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/;
-const ABOVE_RANGE = /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/;
-const DEVICE_ERROR = /^(?:e|er|err|error|fehler|erreur) ?\d*$/;
+const DEVICE_WORDS = [
+  ['below-range', /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/],
+  ['above-range', /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/],
+  ['error', /^(?:e|er|err|error|fehler|erreur) ?\d*$/],
+] as const;
 const BOTH_PRESSURES = /^(\d{2,3})\s*[/|\\-]\s*(\d{2,3})\s*(.*)$/;
 /** Measures that a day has only once, however often they are written. */
 const DAILY: readonly VitalSign[] = [STEPS, HEIGHT, BODY_MASS_INDEX];
@@ -93,11 +92,6 @@ export class VitalReader {
     if (typeof sign !== 'object') return yield* this.#bothPressures(cell);
     if (sign === SYSTOLIC || sign === DIASTOLIC) return yield* this.#awaitOtherHalf(yield* this.#half(cell));
     const { options, warnings } = this.#table;
-    const qualifier = sign === TEMPERATURE && !this.#isConfirmed(column) ? this.#placeIn(row) : undefined;
-    if (qualifier !== undefined) {
-      row.take(column);
-      return warnings.add('column-qualified', row.line, { column: column.text, qualifier });
-    }
     const quantity = yield* this.#quantity(cell, sign);
     if (quantity === undefined) return;
     if (sign === STEPS && options.stepDays?.isCountedBy(options.name ?? '', effective) === false)
@@ -120,8 +114,9 @@ export class VitalReader {
     const mayRepeat =
       repeats !== 'merge' && (!isTimed || hasPressure) && !DAILY.some((one) => one === column.role);
     // At one time, only another value shows a second measurement.
-    const place = mayRepeat && isTimed ? { occasion: '', cells: values.map((one) => row.peek(one)) } : row;
-    const number = (mayRepeat && equalReadings?.numberOf(key, place, column.index)) || 0;
+    const cellsOf = (): string[] =>
+      isTimed ? values.map((one) => row.peek(one)) : [row.occasion, ...row.cells];
+    const number = (mayRepeat && equalReadings?.numberOf(key, [column.index, ...cellsOf()])) || 0;
     // A device writes 0 for what it has not measured, which is never stored.
     if (number > 0 && repeats === undefined && value > 0) {
       const samples = [`${effective} ${heading} ${row.peek(column)}`];
@@ -132,26 +127,6 @@ export class VitalReader {
     const about = { column: heading, ...(unit === undefined ? {} : { unit }) };
     const extras = { notes: () => this.#table.rowContext(cell).notes, earlier: isNumbered ? [] : earlier };
     return observationItem(cell, { key: isNumbered ? `${key}|${number}` : key, make }, about, extras);
-  }
-
-  /** Whether the user has named a column whose heading already says the same. */
-  #isConfirmed({ text, words, role }: ValueColumn): boolean {
-    return (
-      this.#table.nameOf(text).role === role &&
-      Object.keys(this.#table.options.columns ?? {}).some((heading) =>
-        [words, normalizeHeading(text)].includes(normalizeHeading(heading)),
-      )
-    );
-  }
-
-  /** Finds a measurement site such as "Skin" or "room" in a row with a temperature. */
-  #placeIn(row: TableRow): string | undefined {
-    const isSite = ({ role, words }: ImportColumn): boolean =>
-      role === 'kind' || /\b(?:site|location|place|position|sensor|ort|messort)\b/.test(words);
-    return this.#table.layout.columns
-      .filter(isSite)
-      .map((column) => row.peek(column))
-      .find((text) => normalizeHeading(text).split(' ').some(isPlaceWord));
   }
 
   /**
@@ -165,7 +140,8 @@ export class VitalReader {
     const written = this.#written(row, column, sign);
     const unit = this.#understood(written?.unit ?? this.#unitOf(cell, sign), column, sign);
     const code = written ? format?.codeOf?.(written.value, unit ?? '', column.words) : deviceWord(text);
-    if (code === 'error') yield reject(cell, 'device-error');
+    if (code === 'error' || (written && unit === 'mg/dL' && isSensorError(written.value, row.cells)))
+      yield reject(cell, 'device-error');
     else if (unit === null) yield reject(cell, 'ambiguous');
     else if (code !== undefined) {
       const range = sign === GLUCOSE ? lookupOwn(format?.range ?? {}, unit ?? '') : undefined;
@@ -297,12 +273,8 @@ function isSameReading(first: CellQuantity, second: CellQuantity, sign: VitalSig
   );
 }
 
-function deviceWord(text: string): DeviceCode | undefined {
-  const words = normalizeHeading(text);
-  if (BELOW_RANGE.test(words)) return 'below-range';
-  if (ABOVE_RANGE.test(words)) return 'above-range';
-  return DEVICE_ERROR.test(words) ? 'error' : undefined;
-}
+const deviceWord = (text: string): DeviceCode | undefined =>
+  DEVICE_WORDS.find(([, pattern]) => pattern.test(normalizeHeading(text)))?.[0];
 
 /** An out-of-range glucose from a device with unknown limits. It is stored without a number. */
 function outOfRange(code: DeviceCode, word: string | undefined): LaboratoryResult {
