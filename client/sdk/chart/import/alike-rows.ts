@@ -2,12 +2,10 @@
 import { DAY_MS } from '#base';
 import {
   DATE_ORDERS,
-  formatSerialDate,
-  isSerialDate,
   localMsIn,
-  parseSerialDate,
   parseTimeCell,
   withDayAndMonthExchanged,
+  withSerialDate,
   withYear,
   type RowReading,
 } from '#client/clinical';
@@ -27,7 +25,7 @@ const dayAt = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
 /** A column that is not read as the time keeps its serial numbers, and gets no year. A decimal is no day and month. */
 const timeCellOf = (cell: string, year: string) =>
-  parseTimeCell(isSerialDate(cell) ? formatSerialDate(parseSerialDate(cell), 1900) : cell) ??
+  parseTimeCell(withSerialDate(cell, 1900)) ??
   (Number.isNaN(Number(cell)) ? parseTimeCell(withYear(cell, year)) : undefined);
 
 /** The readings of a row share its cells. */
