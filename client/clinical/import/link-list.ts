@@ -30,19 +30,14 @@ export class LinkList {
   #length = 0;
 
   add({ identity, isShared, names, targets }: LinkedEntry): void {
-    const words = [
-      ...identity,
-      Number(isShared),
-      ...[names, targets].flatMap((list) => [
-        list.length,
-        ...list.flatMap(({ bare, inSource }) => [...bare, ...inSource]),
-      ]),
-    ];
+    const words = [...identity, Number(isShared)];
+    for (const list of [names, targets]) {
+      words.push(list.length);
+      for (const { bare, inSource } of list) words.push(...bare, ...inSource);
+    }
     const end = this.#length + words.length;
-    if (end > this.#words.length)
-      this.#words = new Uint32Array(
-        this.#words.buffer.transfer(Math.ceil(end * 1.25) * Uint32Array.BYTES_PER_ELEMENT),
-      );
+    const roomyBytes = Math.ceil(end * 1.25) * Uint32Array.BYTES_PER_ELEMENT;
+    if (end > this.#words.length) this.#words = new Uint32Array(this.#words.buffer.transfer(roomyBytes));
     this.#words.set(words, this.#length);
     this.#length = end;
   }

@@ -23,12 +23,7 @@ const KINDS_MAX = 200;
 const LEFT_OUT_MAX = 200;
 const DOCUMENTS_MAX = 200;
 /** Remarks about records that are stored. */
-const ABOUT_STORED: ReadonlySet<RejectCode> = new Set([
-  'document-alone',
-  'hl7-problem',
-  'alert-limits',
-  ...TABLE_DOUBTS,
-]);
+const ABOUT_STORED: RejectCode[] = ['document-alone', 'hl7-problem', 'alert-limits', ...TABLE_DOUBTS];
 
 /** All records of one kind in a file. */
 export interface ImportKindSummary {
@@ -98,7 +93,7 @@ export class ImportOverviewBuilder {
   add(item: ImportItem): void {
     if (item.kind === 'duplicate') this.#duplicates += 1;
     else if (item.kind === 'reject') {
-      if (!ABOUT_STORED.has(item.code)) this.#leftOutCount += item.about?.count ?? 1;
+      if (!ABOUT_STORED.includes(item.code)) this.#leftOutCount += item.about?.count ?? 1;
       this.people.addSkipped(item);
       const { line, code, about, part } = item;
       // Questions come at the end of a table, so each reason is listed at least once.
@@ -176,10 +171,8 @@ export async function buildImportOverview(
     failure = importFailure(error);
   }
   for (const person of form.stated) count.people.addUnread(person);
-  const view = count.view(
-    format,
-    count.people.namesAnybody(subject.replace(/^.*\//, '')) ? await known() : [],
-  );
+  const namesAnybody = count.people.namesAnybody(subject.replace(/^.*\//, ''));
+  const view = count.view(format, namesAnybody ? await known() : []);
   const previews: DocumentPreview[] = [];
   // One at a time, because a PDF is held in memory while it is read.
   for (const one of documents.slice(0, DOCUMENTS_MAX))

@@ -17,9 +17,10 @@ export class ReportDates {
   readonly parents: Resource[] = [];
 
   add({ resource, origin }: ParsedRecord): void {
-    const converted = origin && toR4(resource);
-    if (converted === undefined || !mayDateOthers(converted)) return;
-    if (this.parents.push(withOrigin(datingPart(converted), origin)) > 2 * HELD_MAX)
+    const parent = origin && toR4(resource);
+    if (!parent || (parent.resourceType !== 'Specimen' && !(parent['result'] ?? parent['hasMember']))) return;
+    const members = Object.entries(parent).filter(([name]) => DATING_MEMBER.test(name));
+    if (this.parents.push(withOrigin(Object.fromEntries(members) as Resource, origin)) > 2 * HELD_MAX)
       this.parents.splice(0, HELD_MAX);
   }
 }
@@ -38,15 +39,9 @@ export async function* addReportDates(
   const release = (): readonly ParsedRecord[] => dated(held.splice(0), [...elsewhere, ...reports.parents]);
   try {
     for await (const item of items) {
-      if (item.kind !== 'record' || item.origin === undefined) {
-        yield item;
-        continue;
-      }
-      const resource = toR4(item.resource);
-      const isUndated = resource.resourceType === 'Observation' && effectiveOf(resource) === undefined;
-      if (isUndated && item.origin.date === undefined) held.push(item);
+      if (item.kind === 'record' && isUndated(item)) held.push(item);
       else {
-        reports.add(item);
+        if (item.kind === 'record') reports.add(item);
         yield item;
       }
       if (held.length >= HELD_MAX) yield* release();
@@ -59,11 +54,8 @@ export async function* addReportDates(
   yield* release();
 }
 
-const mayDateOthers = ({ resourceType, result, hasMember }: Resource): boolean =>
-  resourceType === 'Specimen' || (result ?? hasMember) !== undefined;
-
-const datingPart = (resource: Resource): Resource =>
-  Object.fromEntries(Object.entries(resource).filter(([name]) => DATING_MEMBER.test(name))) as Resource;
+const isUndated = ({ resource, origin }: ParsedRecord): boolean =>
+  resource.resourceType === 'Observation' && !!origin && !origin.date && !effectiveOf(toR4(resource));
 
 function dated(held: readonly ParsedRecord[], parents: readonly Resource[]): readonly ParsedRecord[] {
   if (held.length === 0) return held;

@@ -20,9 +20,6 @@ export function deletedResource(entry: JsonObject): RetractedResource | undefine
 /** The resource that an import item retracts, if any. */
 export function retractionIn(item: ImportItem): RetractedResource | undefined {
   if (item.kind === 'reject') return item.withdraws;
-  return item.kind === 'record' &&
-    textOf(item.resource['id']) !== undefined &&
-    isEnteredInError(item.resource)
-    ? withOrigin(item.resource, item.origin)
-    : undefined;
+  const isNamed = item.kind === 'record' && textOf(item.resource['id']) !== undefined;
+  return isNamed && isEnteredInError(item.resource) ? withOrigin(item.resource, item.origin) : undefined;
 }

@@ -76,27 +76,16 @@ export function readHealthAutoExport(json: unknown, nowMs: number): AppUpload | 
   return { lists: [...lists, ...others], grid, hasOnlyBodyMeasures };
 }
 
-interface Timing {
-  /** The coarsest grid on which all times lie. */
-  readonly grid: TimeGrid | undefined;
-  /** The number of distinct times, up to the first that is not on the hour. */
-  readonly times: number;
-}
-
-function readMetric(
-  { name: given, units, data: entries }: JsonObject,
-  nowMs: number,
-): (Timing & { list: AppList }) | undefined {
+function readMetric({ name: given, units, data: entries }: JsonObject, nowMs: number) {
   if (!Array.isArray(entries)) return undefined;
   const name = textOf(given) ?? '';
   const measure = measureOf(name);
-  if (measure === undefined) return { list: { name, entries, read: undefined }, grid: undefined, times: 0 };
-  const rows = objectsOf(entries);
+  const rows = measure ? objectsOf(entries) : [];
   const { grid, times } = timingOf(rows, nowMs);
   // One reading can fall on the hour by chance.
   const hasFraction = units === 'mmHg' && rows.some(isAveragedPressure);
   const isAveraged = !BODY_MEASURES.includes(measure) && (times > 1 || hasFraction);
-  const read = (entry: JsonObject): AppEntry => readEntry(measure, entry, units, nowMs);
+  const read = measure && ((entry: JsonObject): AppEntry => readEntry(measure, entry, units, nowMs));
   return { list: { name, entries, read, averagedBy: isAveraged ? grid : undefined }, grid, times };
 }
 
@@ -120,7 +109,8 @@ function readEntry(
   return toReadings(measure, [Min, Max], isFraction ? '1' : units, time);
 }
 
-function timingOf(rows: readonly JsonObject[], nowMs: number): Timing {
+/** The coarsest grid on which all times lie, and the number of distinct times up to the first that is not on the hour. */
+function timingOf(rows: readonly JsonObject[], nowMs: number) {
   const times = new Set<number>();
   let grid: TimeGrid | undefined;
   for (const { date } of rows) {

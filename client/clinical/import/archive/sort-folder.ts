@@ -84,11 +84,8 @@ export async function sortFolder<File extends FolderFile>(
     const facts = { ...(restricted.has(given) && { isRestricted: true }), ...(attached && { attached }) };
     const file = { ...given, ...facts };
     const disc = discs.find((root) => name.startsWith(root));
-    const code = isSystemFile(name.slice(chosenPart(given).length))
-      ? 'system-file'
-      : indexes.has(name)
-        ? 'package-file'
-        : reasonToSkip(file, packages, disc !== undefined);
+    const reason = indexes.has(name) ? 'package-file' : reasonToSkip(file, packages, disc !== undefined);
+    const code = isSystemFile(name.slice(chosenPart(given).length)) ? 'system-file' : reason;
     if (code !== undefined) {
       skipped.push({ name, code });
       continue;

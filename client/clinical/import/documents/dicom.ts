@@ -13,22 +13,13 @@ const TAGS = {
   studyUid: 'x0020000d',
 } as const;
 
-/** Specific Character Set (PS3.3, C.12.1.1.2); Latin-1 is the default. */
-const ENCODINGS: Readonly<Record<string, string>> = {
-  'ISO_IR 192': 'utf-8',
-  'ISO_IR 101': 'iso-8859-2',
-  'ISO_IR 144': 'iso-8859-5',
-  'ISO_IR 127': 'iso-8859-6',
-  'ISO_IR 126': 'iso-8859-7',
-  'ISO_IR 138': 'iso-8859-8',
-  'ISO_IR 148': 'iso-8859-9',
-  'ISO_IR 109': 'iso-8859-3',
-  'ISO_IR 110': 'iso-8859-4',
-  'ISO_IR 203': 'iso-8859-15',
-  'ISO_IR 166': 'tis-620',
-  'ISO_IR 13': 'shift_jis',
-  GBK: 'gbk',
-  GB18030: 'gb18030',
+/** The values of Specific Character Set (PS3.3, C.12.1.1.2) that `TextDecoder` knows by the same name. */
+const KNOWN_ENCODING = /^(?:ISO-IR-1(?:01|09|10|26|27|38|44|48)|GBK|GB18030)$/;
+const OTHER_ENCODINGS: Readonly<Record<string, string>> = {
+  'ISO-IR-13': 'shift_jis',
+  'ISO-IR-166': 'tis-620',
+  'ISO-IR-192': 'utf-8',
+  'ISO-IR-203': 'iso-8859-15',
 };
 
 export interface DicomStudy {
@@ -50,8 +41,10 @@ export function readDicomStudy(head: Uint8Array): DicomStudy {
       .replaceAll(/[\0^\s]+/g, ' ')
       .trim();
   };
-  const characterSet = text(TAGS.characterSet).replace('ISO 2022 IR', 'ISO_IR');
-  const encoding = lookupOwn(ENCODINGS, characterSet);
+  const characterSet = text(TAGS.characterSet).replace(/^ISO(?:_| 2022 )IR /, 'ISO-IR-');
+  const encoding = KNOWN_ENCODING.test(characterSet)
+    ? characterSet
+    : lookupOwn(OTHER_ENCODINGS, characterSet);
   const modality = text(TAGS.modality);
   const description = text(TAGS.studyDescription, encoding) || text(TAGS.bodyPart);
   return {

@@ -66,10 +66,8 @@ export const mediaTypeFromPath = (path: string): string =>
 export function extensionOf(mediaType: string): string {
   const type = mediaType.replace(/;.*/s, '').trim().toLowerCase();
   const known = Object.keys(MEDIA_TYPES).findLast((extension) => MEDIA_TYPES[extension] === type);
-  return (
-    known ??
-    (/[/+](xml|json)$/.exec(type)?.[0].replace(/^./, '.') || (type.endsWith('+er7') ? '.hl7' : '.bin'))
-  );
+  const syntax = /[/+](xml|json)$/.exec(type)?.[1] ?? (type.endsWith('+er7') ? 'hl7' : 'bin');
+  return known ?? `.${syntax}`;
 }
 
 /** The date part of a time, as `YYYY-MM-DD`. Undefined if the date is invalid or in the future. */

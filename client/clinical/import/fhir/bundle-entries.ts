@@ -95,21 +95,18 @@ export function bundleEntryRejections(bundle: JsonObject): (RejectCode | undefin
   const hasVersions =
     bundle['type'] === 'history' ||
     entries.some((entry) => textOf(at(entry, 'request', 'method')) === 'DELETE');
+  const versions = hasVersions ? entries : [];
   // A deletion often has no full URL.
-  const servers = new Set(
-    hasVersions ? entries.flatMap((entry) => readEntryOrigin(entry).origin.server ?? []) : [],
-  );
-  const [server] = servers.size === 1 ? servers : [];
-  const newest = hasVersions ? newestOf(entries, server) : undefined;
+  const [server, other] = new Set(versions.flatMap((entry) => readEntryOrigin(entry).origin.server ?? []));
+  const defaultServer = other === undefined ? server : undefined;
+  const newest = newestOf(versions, defaultServer);
   return list.map((entry: unknown) => {
     if (!isObject(entry)) return undefined;
     if (textOf(at(entry, 'search', 'mode')) === 'outcome') return 'server-remark';
     if (hasFailed(entry)) return 'request-failed';
     if (isUnapplied(entry)) return 'change-unapplied';
-    if (newest === undefined) return undefined;
-    const last = newest.get(identityOf(entry, server) ?? '');
-    if (last === undefined) return undefined;
-    if (isDeletion(last)) return 'deleted';
-    return last === entry ? undefined : 'older-version';
+    const last = hasVersions ? newest.get(identityOf(entry, defaultServer) ?? '') : undefined;
+    if (last && isDeletion(last)) return 'deleted';
+    return last && last !== entry ? 'older-version' : undefined;
   });
 }

@@ -45,9 +45,8 @@ export function splitNumberSearch(
   const fractional = values.flatMap(({ index }) => {
     const cells = sampleCells(sample, index);
     const lengths = cells.flatMap((cell) => /^\d+\.(\d+)$/.exec(cell)?.[1]?.length ?? []);
-    return lengths.length > 0 && 2 * lengths.length >= cells.length
-      ? { index, lengths: new Set(lengths) }
-      : [];
+    const isFractional = lengths.length > 0 && 2 * lengths.length >= cells.length;
+    return isFractional ? { index, lengths: new Set(lengths) } : [];
   });
   return (cells) =>
     fractional

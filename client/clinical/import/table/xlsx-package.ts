@@ -17,13 +17,6 @@ export interface XmlHandlers {
   text?(text: string): void;
 }
 
-export interface Relationship {
-  readonly id: string;
-  /** The last segment of its type, such as `styles`. */
-  readonly type: string;
-  readonly path: string;
-}
-
 const localName = (name: string): string => name.slice(name.indexOf(':') + 1);
 
 /** Part names are URIs, and are compared without regard to case. */
@@ -47,12 +40,13 @@ export class OfficePackage {
   }
 
   /** The parts that a part refers to; for the empty path, those of the package itself. */
-  async relationships(path: string): Promise<Relationship[]> {
-    const found: Relationship[] = [];
+  async relationships(path: string) {
+    const found: Record<'id' | 'type' | 'path', string>[] = [];
     await this.read(path.replace(/[^/]*$/, '_rels/$&.rels'), {
       open: (name, attribute) => {
         const target = attribute('Target') ?? '';
         if (name !== 'Relationship' || !URL.canParse(target, 'part:/')) return;
+        // The last segment of a type, such as `styles`, is enough.
         const type = attribute('Type')?.replace(/^.*\//, '') ?? '';
         found.push({ id: attribute('Id') ?? '', type, path: partKey(target, path) });
       },

@@ -90,14 +90,6 @@ function columnOf(address: string): number {
 
 const lineOf = (address: string): number => Number(/\d+/.exec(address)?.[0] ?? 0);
 
-const emptyCell = (type = 'n', style = '0') => ({
-  type,
-  style,
-  value: '',
-  hasValue: false,
-  hasFormula: false,
-});
-
 /** Tracks the position in a sheet, whose rows and cells may omit their addresses. */
 class CellCursor {
   line = 0;
@@ -123,23 +115,20 @@ async function readMergedCells(parts: OfficePackage, path: string | undefined): 
   const ranges: MergedCell[] = [];
   const cursor = new CellCursor();
   let [cells, width] = [0, 0];
-  const count = (more: number): void => {
-    cells += Math.max(0, more);
-    if (cells > CELLS_MAX) throw new RecordsError('too-large', { cellsMax: CELLS_MAX });
-  };
   await parts.read(path, {
     open: (name, attribute) => {
       cursor.move(name, attribute);
       if (name === 'row') width = 0;
       else if (name === 'v' || name === 'is' || name === 'f') {
-        count(cursor.column + 1 - width);
+        cells += Math.max(0, cursor.column + 1 - width);
         width = Math.max(width, cursor.column + 1);
       } else if (name === 'mergeCell') {
         const [from = '', to = from] = (attribute('ref') ?? '').split(':');
         const [top, bottom] = [lineOf(from), lineOf(to)];
-        count(Math.min(bottom, cursor.line) - top);
+        cells += Math.max(0, Math.min(bottom, cursor.line) - top);
         ranges.push({ top, bottom, left: columnOf(from) });
       }
+      if (cells > CELLS_MAX) throw new RecordsError('too-large', { cellsMax: CELLS_MAX });
     },
   });
   return ranges.toSorted((a, b) => b.top - a.top);
@@ -158,14 +147,14 @@ async function* readRows(
   const rows: SourceRow[] = [];
   let row = { fields: [] as string[], uncalculated: [] as number[] };
   let lastLine = 0;
-  let cell = emptyCell();
+  let cell: { type: string; style: string; value?: string; hasFormula?: true } = { type: '', style: '' };
   let merged: (MergedCell & { readonly text: string })[] = [];
   let isValue = false;
 
   const endCell = (): void => {
-    const { type, style, value, hasValue, hasFormula } = cell;
+    const { type, style, value = '', hasFormula } = cell;
     // A formula that evaluates to an empty string still counts as calculated.
-    const isUncalculated = hasFormula && value === '' && !(hasValue && type === 'str');
+    const isUncalculated = hasFormula && value === '' && !(cell.value === '' && type === 'str');
     if (value === '' && !isUncalculated) return;
     while (row.fields.length <= cursor.column) row.fields.push('');
     if (isUncalculated) row.uncalculated.push(cursor.column);
@@ -193,12 +182,12 @@ async function* readRows(
     open: (name, attribute) => {
       cursor.move(name, attribute);
       if (name === 'row') row = { fields: [], uncalculated: [] };
-      else if (name === 'c') cell = emptyCell(attribute('t'), attribute('s'));
+      else if (name === 'c') cell = { type: attribute('t') ?? 'n', style: attribute('s') ?? '0' };
       else if (name === 'f') cell.hasFormula = true;
       isValue = name === 'v' || name === 't';
-      cell.hasValue ||= isValue;
+      if (isValue) cell.value ??= '';
     },
-    text: (text) => void (cell.value += isValue ? text : ''),
+    text: (text) => void (isValue && (cell.value += text)),
     close: (name) => {
       isValue = false;
       if (name === 'c') endCell();
