@@ -37,7 +37,7 @@ function timesIn(row: readonly string[], year: string): number[] {
     writtenTimes.get(row) ??
     row
       .map((cell) => timeCellOf(cell, year))
-      .flatMap((cell) => DATE_ORDERS.map((order) => localMsIn(cell, order, Date.now())))
+      .flatMap((cell) => DATE_ORDERS.map((order) => localMsIn(cell, order)))
       .filter(Number.isFinite);
   writtenTimes.set(row, times);
   return times;
