@@ -111,8 +111,8 @@ function kindOfXml(text: string): DetectedFormat {
 }
 
 function kindOfJson(text: string, isWhole: boolean, name: string): DetectedFormat {
-  // Every FHIR resource has a `resourceType`; without one, lists of objects and dates as keys are an app's readings.
-  if (!text.includes('"resourceType"') && /(?:^|:\s*)\[\s*\{|\{\s*"\d{1,4}[-./]\d\d?[-./]\d/.test(text))
+  // Every FHIR resource has a `resourceType`; without one, nested lists and dates as keys are an app's readings.
+  if (!text.includes('"resourceType"') && /(?:^|:\s*)\[\s*[[{]|\{\s*"\d{1,4}[-./]\d\d?[-./]\d/.test(text))
     return 'json';
   const end = text.indexOf('\n');
   const isNamedLines = /\.(?:ndjson|jsonl)$/i.test(name);

@@ -96,14 +96,24 @@ function rowsIn(value: unknown): JsonObject[] {
   return Object.entries(value).map(([date, one]) => ({ date, ...(isObject(one) ? one : { value: one }) }));
 }
 
-/** Yields the lists of objects in a file (or the file itself if it is one), named by their paths. */
+/** The cells of a row that is a list. At the greatest depth, an object stays one cell. */
+const textsIn = (row: unknown): string[] =>
+  [...cellsOf(Object.fromEntries([row].flat().entries()), Array<string>(DEPTH_MAX))].map(([, text]) => text);
+
+/** Yields the lists of objects or of lists in a file (or the file itself if it is one), named by their paths. */
 function* listsIn(value: unknown, path: readonly string[] = [], owner?: StatedPerson): Generator<JsonList> {
   const rows = rowsIn(value);
-  if (rows.length > 0)
-    yield { name: nameOf(path) || path.join('.'), owner, rows: () => [rowsOf(rows, owner)] };
+  const name = nameOf(path) || path.join('.');
+  if (rows.length > 0) yield { name, owner, rows: () => [rowsOf(rows, owner)] };
+  else if (Array.isArray(value) && Array.isArray(value[0]))
+    yield {
+      name,
+      owner,
+      rows: () => [value.map((row, i) => ({ line: i + 1, fields: textsIn(row), owner }))],
+    };
   else if (isObject(value) && path.length < DEPTH_MAX) {
     const nearest = ownerIn(value, owner);
-    for (const [name, inner] of Object.entries(value)) yield* listsIn(inner, [...path, name], nearest);
+    for (const [key, inner] of Object.entries(value)) yield* listsIn(inner, [...path, key], nearest);
   }
 }
 
