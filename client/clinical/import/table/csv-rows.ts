@@ -6,6 +6,9 @@ import type { SourceRow } from './table-row.ts';
  */
 const ROW_LENGTH_MAX = 64 * 1024;
 
+/** A date and numbers with spaces for their separator. A lone 8.30 may be the date's time. */
+const SPACED = /^(?:\d{8}|\d+([-./])\d+\1\d+)(?! +[012]?\d[.:][0-5]\d *$)(?: +\d[\d.,:/]*)+ *$/;
+
 const linesIn = (fields: readonly string[]): number =>
   fields.reduce((sum, field) => sum + (field.includes('\n') ? field.split('\n').length - 1 : 0), 1);
 
@@ -23,10 +26,10 @@ export class CsvRowReader {
   #endsInReturn = false;
   /** Set while skipping an overlong line. */
   #isSkipping = false;
-  readonly #widthOf: () => number | undefined;
+  readonly #widthOf: (() => number | undefined) | undefined;
 
-  /** @param widthOf gives the number of columns under the current heading */
-  constructor(dialect: CsvDialect, widthOf = (): number | undefined => undefined) {
+  /** @param widthOf gives the number of columns under the current heading; omitted while the dialect is tried */
+  constructor(dialect: CsvDialect, widthOf?: () => number | undefined) {
     this.#dialect = dialect;
     this.#widthOf = widthOf;
   }
@@ -73,13 +76,16 @@ export class CsvRowReader {
 
   #unwrap(fields: string[]): string[] {
     const [row = ''] = fields;
+    const cells =
+      this.#widthOf && SPACED.test(row) && fields.join('') === row ? row.trim().split(/ +/) : undefined;
+    if (cells && cells.length === (this.#widthOf?.() ?? cells.length)) return cells;
     if (!this.#dialect.isWrapped || fields.length > 1) return fields;
     return Papa.parse<string[]>(row, { delimiter: this.#dialect.separator }).data[0] ?? fields;
   }
 
   /** Whether a row of several lines is malformed, and may have swallowed other rows. */
   #hasStrayQuote(fields: readonly string[], isMisquoted: boolean): boolean {
-    const width = this.#widthOf();
+    const width = this.#widthOf?.();
     if (width === undefined) return false;
     const holds = (cells: number): boolean =>
       fields.some((field) => field.includes('\n') && field.split(this.#dialect.separator).length >= cells);
