@@ -271,7 +271,7 @@ const MEANINGS = new Map<ColumnRole, string>([
 export const meaningOf = (role: ColumnRole): string => MEANINGS.get(role) ?? '';
 
 /** The column meanings offered to the user. Any other known heading is accepted as an answer too. */
-export const COLUMN_MEANINGS: readonly string[] = [...MEANINGS.values(), ...DATE_PARTS, 'skip', 'ignore'];
+export const COLUMN_MEANINGS = [...MEANINGS.values(), ...DATE_PARTS, 'device', 'skip', 'ignore'];
 export const timeColumnRank = (words: string): number => RANKS.get(words) ?? Number.MAX_SAFE_INTEGER;
 
 /** Words that mark a column as a summary of several readings rather than a reading. */

@@ -6,10 +6,10 @@ import { rejection, type ParsedItem, type RejectCode, type RejectDetails } from 
 import { isSpelledName } from '../stated-person.ts';
 import { normalizeHeading, parseMeridiem } from './column-heading.ts';
 import { hasRole, isVitalRole, namesOtherEvent } from './column-names.ts';
-import { doubtIn, parseZoneCell } from './doubts.ts';
+import { contradictsRows, doubtIn, parseZoneCell } from './doubts.ts';
 import { columnKeys, hasNamedRows, isMeasured, type ImportColumn, type TableHeader } from './header-row.ts';
 import { isInertColumn, isInertLabel, nameIn, namesOwner } from './inert.ts';
-import { panelColumn } from './layout.ts';
+import { panelColumn, type TableLayout } from './layout.ts';
 import { parseTimeCell, type TimeCell } from './parse-time.ts';
 import { areMost, isNumber, mayHoldPeople, namesTest, someOf } from './proposals.ts';
 import { isOwnersNamePart, PATIENT, tellsPeopleApart, WHO } from './table-people.ts';
@@ -25,9 +25,11 @@ const NUMBERED_PERSON = new RegExp(`^(?:${WHO})[ _-]?\\d`, 'i');
 const STAFF_HEADING =
   /\b(?:lab|laboratory|tech\w*|operator|doctor|physician|provider|nurse|clinic|ward|by)\b/;
 const TIME_REMARK = /\((?!est\.|local|iso|\d\d ?h).*[^\P{L}ymdhstja].*\)/iu;
-/** A heading such as "Weight (0.1 kg)" or "Pulse (30 s)". */
-const SCALED = /\b0[.,]0*1\b|[/*×x] ?(?:10+|15|30)\b|\b(?:10|15|30) ?s(?:ec)?\b/i;
+/** A heading such as "Weight (0.1 kg)", "Pulse (30 s)" or "Fasting (hr)". */
+const SCALED = /\b0[.,]0*1\b|[/*×x] ?(?:10+|15|30)\b|\b(?:10|15|30) ?s(?:ec)?\b|(?<!rate |pulse )\(hr\)/i;
 const GROUPS_MAX = 6;
+/** In this many days, two people would have measured on the same one. */
+const DIARY_DAYS_MIN = 60;
 const CELLS_MAX = 2_000;
 /** A fraction or a sentence shows that its column holds measurements or remarks. */
 const NO_LABEL = /^[+-]?\d*[.,]\d+(?: ?\D+)?$|^(?:\S+ ){5}/;
@@ -94,6 +96,7 @@ export class ColumnQuestions {
   #patient: ImportColumn | undefined;
   readonly #days = new Set<string>();
   #sharesDays = false;
+  #rows = 0;
   /** The texts outside the rows, with their lines. */
   readonly #remarks = new Map<string, number>();
   #lacksZone = false;
@@ -134,6 +137,7 @@ export class ColumnQuestions {
 
   /** Adds a row that has a value. */
   add(fields: readonly string[]): void {
+    this.#rows += 1;
     const cellIn = (column?: ImportColumn): string => plainText(fields[column?.index ?? -1] ?? '');
     if (this.#current.length > 0 && !this.#sharesDays) {
       const day = parseTimeCell(cellIn(this.#time))?.date?.join() ?? '';
@@ -189,15 +193,16 @@ export class ColumnQuestions {
     return doubt === 'time zone' ? this.#lacksZone : doubt !== undefined;
   }
 
-  questions({ lines = {}, zone, members = [] }: Known): ParsedItem[] {
+  questions({ lines = {}, zone, members = [] }: Known, layout: TableLayout | undefined): ParsedItem[] {
     for (const text of members) this.addRemark(text, 1);
     const remarks = [...this.#remarks].flatMap(([column, line]) => {
       const [, label = column, text = column] = /^([^:]+): (.+)/.exec(column) ?? [];
-      const doubt = isOtherSpecimen(text) ? 'skip' : doubtIn({ words: normalizeHeading(label) }, text, []);
+      const words = normalizeHeading(label);
+      const isMember = members.includes(column);
+      const isOther = isOtherSpecimen(text) || (isMember && layout && contradictsRows(words, text, layout));
+      const doubt = isOther ? 'skip' : doubtIn({ words }, text, []);
       // `TableTitles` asks about the goals, people and specimens in a table's own lines, and can skip their rows.
-      const isOpen = members.includes(column)
-        ? lines[column] !== 'ignore'
-        : doubt !== 'skip' && !lines[column];
+      const isOpen = isMember ? lines[column] !== 'ignore' : doubt !== 'skip' && !lines[column];
       // Without a zone, the zone itself is asked for.
       if (!isOpen || !this.#matters(doubt) || (doubt === 'time zone' && (zone ?? text) === text)) return [];
       return rejection(line, 'line-unclear', { column, choices: ['ignore'] });
@@ -229,10 +234,7 @@ export class ColumnQuestions {
           filled.every((cell) => !/^[A-Z]+$/.test(cell) && namesOwner(cell))) ||
         mayHoldPeople(column) ||
         names.some((name) => /^\p{Lu}\p{Ll}+ \p{Lu}\p{Ll}/u.test(name));
-      // A diary with one row a day leaves no room for more than a few people.
-      const mayDivide =
-        cells.size > 1 &&
-        (watched.hasName || this.#sharesDays || ID_HEADING.test(column.words) || areFewCodes(filled));
+      const mayDivide = cells.size > 1 && (ID_HEADING.test(column.words) || this.#mayDivide(watched, filled));
       const person = mayNamePerson && { mayNamePerson };
       const doubts = Map.groupBy(filled, (cell) => doubtIn(column, cell, header.columns));
       const [doubt, some = []] = [...doubts].find(([one]) => this.#matters(one)) ?? [];
@@ -246,6 +248,14 @@ export class ColumnQuestions {
       return ask('column-unclear', proposed, { ...person });
     });
     return [...remarks, ...columns];
+  }
+
+  /** Whether the cells leave room for several people. A diary with one row a day has room for only a few. */
+  #mayDivide({ column, hasName }: Watched, filled: readonly string[]): boolean {
+    const isSpread = column.text.endsWith(')') || 2 * filled.length > this.#rows;
+    if (filled.length > GROUPS_MAX && isSpread && filled.every(isNumber)) return false;
+    const isDiary = this.#rows >= DIARY_DAYS_MIN && !filled.some((cell) => /^[\p{Lu}\p{Lo}]/u.test(cell));
+    return this.#sharesDays || (!isDiary && (hasName === true || areFewCodes(filled)));
   }
 
   /** Of several values, the only one with numbers is likely to be the result. */

@@ -49,13 +49,9 @@ export const NIGHTSCOUT = {
   },
 };
 
-/** Under other headings, or none, Nightscout's rows are known by their type or their trend. */
-export const isSensorError = (milligrams: number, cells: readonly string[]): boolean =>
-  milligrams <= 12 && cells.some((cell) => /^(?:sgv|Flat|NOT.COMPUTABLE|\w+[a-z](?:Up|Down))$/.test(cell));
-
 /** xDrip+'s own export has the same codes, and its maximum of 400 means HIGH. */
 const XDRIP = {
-  range: DEXCOM_RANGE,
+  ...NIGHTSCOUT,
   codeOf(value: number, unit: string, heading: string): DeviceCode | undefined {
     if (heading !== 'udt cgms') return undefined;
     return value === DEXCOM_RANGE['mg/dL'][1] ? 'above-range' : NIGHTSCOUT.codeOf(value, unit, 'sgv');

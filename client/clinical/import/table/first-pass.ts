@@ -14,7 +14,7 @@ import type { TablePart } from './table-row.ts';
 import { TableSurvey } from './table-survey.ts';
 
 /** The rows that are read again with the proposed answers, and how often. Each answer may uncover another question. */
-const TRIAL_ROWS_MAX = 500;
+const TRIAL_ROWS_MAX = 10_000;
 const TRIALS_MAX = 6;
 
 /** Adds what the tables of one file share. */
@@ -47,12 +47,14 @@ export async function surveyTable(part: TablePart, options: TableImportOptions):
 
 /**
  * Shows the user a file's tables and questions.
+ * @param later questions that an answer may raise, and that are asked only along with others
  * @throws RecordsError `table-unclear` after the questions that stop the import, if there are any
  */
 export function* askFirst(
   surveys: readonly (readonly [part: string, TableSurvey])[],
   { form }: TableImportOptions,
   more: readonly ParsedItem[] = [],
+  later: readonly ParsedItem[] = [],
 ): Generator<ParsedItem> {
   const isAnyRead = surveys.some(([, { hasHeading }]) => hasHeading);
   const stops = [...more];
@@ -61,7 +63,8 @@ export function* askFirst(
     for (const table of tables) form?.show(inPart(table));
     if (questions.length > 0) form?.stated.push(...stated.values());
     // Beside a table of readings, a sheet without any is only reported.
-    if (hasHeading || !isAnyRead) for (const item of [...questions, ...followUps]) form?.ask(inPart(item));
+    const asked = hasHeading || !isAnyRead ? [...questions, ...followUps] : [];
+    for (const item of asked.length > 0 ? [...asked.map(inPart), ...later] : []) form?.ask(item);
     if (hasHeading) stops.push(...questions.filter((item) => questionIn(item)?.isBlocking).map(inPart));
   }
   yield* stops;
@@ -96,17 +99,12 @@ function trialReply(question: ImportQuestion, given: ImportAnswers): string {
   return isNamed || code === 'column-rival' ? 'ignore' : 'test name';
 }
 
-async function readOnce(
-  part: TablePart,
-  options: TableImportOptions,
-  rowsLeft = Infinity,
-): Promise<TableSurvey> {
+async function readOnce(part: TablePart, options: TableImportOptions, rowsLeft = Infinity) {
   const survey = new TableSurvey();
   // This pass compares times only with the present, so today's offset serves, and is much quicker than a place's.
   const place = resolveTimeZoneInput(options.zone ?? '');
-  const zone = place !== undefined && {
-    zone: formatUtcOffset(utcOffsetsAtLocalTime(place, options.nowMs ?? Date.now())[0]),
-  };
+  const nowMs = options.nowMs ?? Date.now();
+  const zone = place !== undefined && { zone: formatUtcOffset(utcOffsetsAtLocalTime(place, nowMs)[0]) };
   const table = new TableReader({ ...options, part: part.name, ...zone, surveying: survey });
   const take = (items: Iterable<ParsedItem>): void => {
     for (const item of items) if (questionIn(item)) survey.questions.push(item);
@@ -128,7 +126,7 @@ async function readOnce(
     survey.isRefused = true;
   }
   if (survey.hasHeading && !options.isKnownApp)
-    survey.questions.unshift(...survey.columns.questions(options));
+    survey.questions.unshift(...survey.columns.questions(options, survey.layout));
   if (!survey.hasValue) survey.questions.push(...survey.ifEmpty);
   if (!survey.hasNamedTable && survey.unnamed[0]) {
     survey.questions.push(...survey.unnamed);

@@ -4,6 +4,7 @@ import { WEIGHT } from '../../codes/vital-sign-codes.ts';
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { analyteByPrintedName } from '../../laboratory/analytes.ts';
 import { titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
+import { lookupOwn } from '../../resource.ts';
 import type { ImportTable } from '../questions.ts';
 import { fitsSign, parseHeading } from './column-heading.ts';
 import { columnRoleFor, isEntryTime, isVitalRole, meaningOf, namesOtherEvent } from './column-names.ts';
@@ -19,11 +20,13 @@ import {
 } from './header-row.ts';
 import { isInertColumn } from './inert.ts';
 import { isUsualResult } from './laboratory-result.ts';
+import type { TableLayout } from './layout.ts';
 import { parseTimeCell } from './parse-time.ts';
 import { sampleCells, type SampleRows } from './time-columns.ts';
 
 const SAMPLES_MAX = 4;
 const SAMPLE_LENGTH_MAX = 80;
+const NAMES_MAX = 40;
 
 export const someOf = (cells: Iterable<string>): string[] =>
   [...new Set(cells)].slice(0, SAMPLES_MAX).map((cell) => cell.slice(0, SAMPLE_LENGTH_MAX));
@@ -79,7 +82,8 @@ function evidentMeaning(
   const cells = sampleCells(rows, column.index);
   const lacks = (role: string): boolean => !columns.some((one) => one.role === role);
   const headed = BY_HEADING.find(([pattern]) => pattern.test(column.words))?.[1];
-  if (headed !== undefined) return headed;
+  if (headed !== undefined)
+    return headed === 'day of month' && areMost(cells, isDateCell) ? undefined : headed;
   const [, test = '', amount, volume] = /^(.+)_(\w+)_([dm]?l)$/i.exec(column.text) ?? [];
   const [name, unit] = [test.replaceAll('_', ' '), `${amount}/${volume?.replace(/l$/, 'L')}`];
   if (test && !column.qualified && isUsualResult(name, unit) && areMost(cells, isNumber))
@@ -115,9 +119,10 @@ function proposalsFor(
     if (column && proposals.get(column) === undefined) proposals.set(column, meaning);
   };
   const isClock = (cell: string): boolean =>
-    /^\d\d?:\d\d/.test(cell) && parseTimeCell(cell) !== undefined && !isDateCell(cell);
+    /^\d\d?[:h]\d\d/.test(cell) && parseTimeCell(cell) !== undefined && !isDateCell(cell);
+  const isHour = (cell: string): boolean => isClock(cell) || /^\d\d? ?(?:h|uhr)$/i.test(cell);
   // The date of a report or an entry may be long after that of the measurement.
-  if (!hasTime(columns.filter((one) => !isEntryTime(one.words) && !holds(one, rows, isClock)))) {
+  if (!hasTime(columns.filter((one) => !isEntryTime(one.words) && !holds(one, rows, isHour)))) {
     // A long id looks like a Unix time.
     const times = free().filter(
       ({ text, words }) =>
@@ -195,5 +200,18 @@ export function describeColumns(
     const proposed = proposals.get(column);
     const key = keys[index] ?? '';
     return { key, heading, samples, ...(meaning && { meaning }), ...(proposed && { proposed }) };
+  });
+}
+
+/** The unknown measures that rows name. The user can explain them like columns. */
+export function describeNames(layout: TableLayout, rows: SampleRows, { columns = {} }: TableHints) {
+  const { name } = layout.at;
+  if (name === undefined || name.answer || layout.isLaboratory) return [];
+  return [...Map.groupBy(rows, (row) => row[name.index] ?? '')].slice(0, NAMES_MAX).flatMap(([key, own]) => {
+    const isKnown =
+      namesTest(key.replace(/^HK\w+?Identifier/, '')) || layout.columns.some(({ text }) => text === key);
+    const samples = someOf(sampleCells(own, layout.values[0]?.index ?? -1));
+    const meaning = lookupOwn(columns, key);
+    return key === '' || isKnown ? [] : { key, heading: '', samples, ...(meaning && { meaning }) };
   });
 }

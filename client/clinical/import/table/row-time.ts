@@ -96,9 +96,9 @@ export class RowTimeReader {
 
   #written(row: TableRow, hasValue: boolean): TimeCell | undefined {
     const { date, clock, meridiem } = this.#source;
-    const [first, second] = [date, clock].map((column) =>
-      isBlankCell(row.peek(column)) ? {} : parseTimeCell(row.peek(column)),
-    );
+    // "17h" may be a duration, but not among times of day.
+    const cells = [row.peek(date), row.peek(clock).replace(/^(\d\d?) ?(?:h|uhr)$/i, '$1:00')];
+    const [first, second] = cells.map((cell) => (isBlankCell(cell) ? {} : parseTimeCell(cell)));
     if (first === undefined || (row.cells.every(isBlankCell) && this.#current?.isHeading !== true))
       this.#current = undefined;
     if (first === undefined) return undefined;

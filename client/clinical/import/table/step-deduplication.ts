@@ -11,7 +11,7 @@ const ITEMS_WITHOUT_STEPS_MAX = 500;
 const TABLE_FILE = /\.(?:[ct]sv|txt|xlsx?|json)(?:\.gz)?$/i;
 
 /**
- * Chooses which table's steps to count when files are imported together. A phone's export has the same steps
+ * Chooses whose steps to count among files, or among a table's sources. A phone's export has the same steps
  * both as daily totals and as intervals, and a phone and a watch count the same walks. Only overlapping
  * counts are compared: the larger count wins in each hour, and a day's total is compared with the sum of its
  * hours. On a tie the first wins.
@@ -57,20 +57,20 @@ export class StepSourceByDay {
       if (time.includes('T00:00:00')) midnights.set(time, (midnights.get(time) ?? 0) + steps);
       else {
         hasHours ||= time.includes('T');
-        this.#add(file, time, steps);
+        this.add(file, time, steps);
       }
     }
     if (!hasHours && midnights.size > 1) this.#daily.add(file);
-    for (const [time, steps] of midnights) this.#add(file, time, steps);
+    for (const [time, steps] of midnights) this.add(file, time, steps);
   }
 
   /** Digits in a file's name are ignored for interval data, which may be split into one file per day. */
   #placeOf(file: string, time: string): readonly [table: string, slot: number] {
     if (this.#daily.has(file) || !time.includes('T')) return [file, WHOLE_DAY];
-    return [file.replaceAll(/\d+/g, ''), Number(time.slice(11, 13))];
+    return [TABLE_FILE.test(file) ? file.replaceAll(/\d+/g, '') : file, Number(time.slice(11, 13))];
   }
 
-  #add(file: string, time: string, steps: number): void {
+  add(file: string, time: string, steps: number): void {
     const day = time.slice(0, 10);
     const [table, slot] = this.#placeOf(file, time);
     const tables = this.#days.get(day) ?? new Map<string, Float64Array>();
@@ -80,7 +80,7 @@ export class StepSourceByDay {
   }
 
   /**
-   * @param file the file's name
+   * @param file the name of the file or source
    * @param time in FHIR format
    */
   isCountedBy(file: string, time: string): boolean {
@@ -88,8 +88,7 @@ export class StepSourceByDay {
     if (tables === undefined) return true;
     const winner = (slot: number): readonly [string | undefined, number] => {
       let best: readonly [string | undefined, number] = [undefined, -1];
-      for (const [table, counts] of tables)
-        if ((counts[slot] ?? -1) > best[1]) best = [table, counts[slot] ?? -1];
+      for (const [table, { [slot]: steps = -1 }] of tables) if (steps > best[1]) best = [table, steps];
       return best;
     };
     const [own, slot] = this.#placeOf(file, time);

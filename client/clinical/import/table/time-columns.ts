@@ -2,6 +2,7 @@
 import { parseMeridiem } from './column-heading.ts';
 import { isEntryTime, namesOtherEvent, timeColumnRank } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
+import type { TableLayout } from './layout.ts';
 import { parseTimeCell, type TimeCell } from './parse-time.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { MINUTE_MS } from '#base';
@@ -143,7 +144,7 @@ function splitIntoRuns(
   isOrdered: boolean,
 ): ImportColumn[][] {
   const runs: ImportColumn[][] = [];
-  let run: ImportColumn[] = [];
+  const run: ImportColumn[] = [];
   for (const column of columns) {
     const time = described.find((one) => one.column === column);
     const known = time === undefined ? [] : described.filter((one) => run.includes(one.column));
@@ -158,10 +159,7 @@ function splitIntoRuns(
         isCovered &&
         !isEntryTime(column.words) &&
         values.some((value) => columns.indexOf(value) > columns.indexOf(column)));
-    if (isAgain && run.some((one) => values.includes(one))) {
-      runs.push(run);
-      run = [];
-    }
+    if (isAgain && run.some((one) => values.includes(one))) runs.push(run.splice(0));
     run.push(column);
   }
   return [...runs, run];
@@ -204,15 +202,37 @@ function hasOtherDays(one: ImportColumn, other: ImportColumn | undefined, rows: 
   return 2 * pairs.filter(([a, b]) => a !== b).length > pairs.length;
 }
 
-/** Whether a form's local timestamps are on other days than a column of bare dates, which it may have asked for. */
-export const isOtherThanSent = (day: ImportColumn, stamp: ImportColumn, rows: SampleRows): boolean =>
-  /stamp|stempel|temporal|horodat/.test(stamp.words) &&
-  !(isEntryTime(day.words) || namesOtherEvent(`(${day.text}`)) &&
-  / [\d:]+(?: ?[AP]M)?$/.test(rows[0]?.[stamp.index] ?? '') &&
-  rows.some((row) => /^[^:]{6,}$/.test(row[day.index] ?? '') && hasOtherDays(day, stamp, [row]));
+/** Headings of dates that are not the reading's own, or are the same in another zone. */
+const OTHER_TIME = /\b(?:end|onset|wake|sleep|week|month|next|due|last|local|utc|gmt)\b|modif|sync|upload/;
+/** A time that cannot be a mere number. */
+const isTime = (cell: string): boolean =>
+  /\d[-./:]\d|\p{L}.*\d{4}|^\d{10}|^20\d{6}$/u.test(cell) && parseTimeCell(cell) !== undefined;
+
+/** The columns of times that contradict each other, each with the likeliest answer. */
+export function rivalTimes({ groups, otherDates }: TableLayout, rows: SampleRows): [ImportColumn, string][] {
+  const used = groups[0]?.date;
+  const first = ({ index }: ImportColumn): string => sampleCells(rows, index)[0] ?? '';
+  const others = otherDates.filter((one) => (one.answer ?? 'time') === 'time' && isTime(first(one)));
+  const dated = others.filter((one) => parseTimeCell(first(one))?.date);
+  if (used === undefined || used.answer || dated.length === 0) return [];
+  const differing = dated.filter((one) => {
+    if (isEntryTime(one.words) || namesOtherEvent(`(${one.text}`) || OTHER_TIME.test(one.words)) return false;
+    // A time of day may pass midnight now and then.
+    if (first(one).includes(':')) return hasOtherDays(one, used, rows);
+    return rows.some((row) => hasOtherDays(one, used, [row]));
+  });
+  // A form adds the local time at which it was sent to the day that it asked for.
+  const isSent = /stamp|stempel|temporal|horodat/.test(used.words) && / [\d:]+ ?[APM]*$/.test(first(used));
+  if ((isSent && differing.length > 0) || others.some((one) => contradictsUnixTime(one, used, rows)))
+    return [used, ...others].map((one) => [one, one === used ? 'ignore' : 'time']);
+  const isFull = ({ index }: ImportColumn): boolean => 2 * sampleCells(rows, index).length > rows.length;
+  const unknown = differing.filter((one) => (one.answer ?? !one.role) && isFull(one));
+  if (unknown.length === 0 || isEntryTime(used.words)) return [];
+  return [used, ...unknown].map((one) => [one, one === used ? 'time' : 'ignore']);
+}
 
 /** Whether written times of day are those of a column of Unix times in most rows, but not in all, even with summer time. */
-export function contradictsUnixTime(written: ImportColumn, unix: ImportColumn, rows: SampleRows): boolean {
+function contradictsUnixTime(written: ImportColumn, unix: ImportColumn, rows: SampleRows): boolean {
   const offsets = rows.flatMap((row) => {
     const epochMs = parseTimeCell(row[unix.index] ?? '')?.epochMs;
     const clock =

@@ -55,7 +55,7 @@ export function* refuseTable(
     const reply = { choices: ['date', 'ignore'], ...(dated.length === 1 && { proposed: 'date' }) };
     for (const row of dated)
       survey.questions.push(rejection(row.line, 'line-unclear', { column: textOfLine(row), ...reply }));
-    survey.addTable({ line, columns: all, headings, titles: above.map(textOfLine) }, below, false, options);
+    survey.addTable({ line, columns: all, headings, titles: above.map(textOfLine) }, below, options);
   }
   if (heading === undefined) throw new RecordsError('no-table', { line });
   const isKnown = ({ role }: ImportColumn): boolean =>

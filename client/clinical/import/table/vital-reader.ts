@@ -10,12 +10,14 @@ import {
   LOINC,
   STEPS,
   SYSTOLIC,
+  TEMPERATURE,
   type VitalSign,
 } from '../../codes/vital-sign-codes.ts';
 import type { ParsedItem } from '../import-item.ts';
 import { observationItem, type ReadingForm } from '../observation-item.ts';
 import { fitsSign, normalizeHeading } from './column-heading.ts';
-import { isSensorError, type DeviceCode } from './device-formats.ts';
+import type { DeviceCode } from './device-formats.ts';
+import { namesPlace } from './doubts.ts';
 import { interpretation } from './laboratory-result.ts';
 import { givenUnit, type ValueColumn } from './layout.ts';
 import {
@@ -27,13 +29,17 @@ import {
 } from '../../datatypes/parse-value.ts';
 import type { TableRow } from './table-row.ts';
 import { KEPT_MAX, reject, type RowValues, type ValueCell, type ValueTable } from './value-table.ts';
-import { lookupOwn } from '../../resource.ts';
+import { lookupOwn, objectsOf } from '../../resource.ts';
+import { tryParseJson } from '../../json-bytes.ts';
+import { utf8 } from '#crypto';
 
 const DEVICE_WORDS = [
   ['below-range', /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/],
   ['above-range', /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/],
   ['error', /^(?:e|er|err|error|fehler|erreur) ?\d*$/],
 ] as const;
+/** The status codes of a Dexcom receiver that would pass for a glucose in mg/dL. Copies of its data keep them. */
+const SENSOR_CODE = /^(?:9|1[0-2])(?:[.,]0+)?$/;
 const BOTH_PRESSURES = /^(\d{2,3})\s*[/|\\-]\s*(\d{2,3})\s*(.*)$/;
 /** Measures that a day has only once, however often they are written. */
 const DAILY: readonly VitalSign[] = [STEPS, HEIGHT, BODY_MASS_INDEX];
@@ -74,7 +80,10 @@ export class VitalReader {
 
   /** Parses a cell, and adds the remainder in the smaller unit from the adjacent column. */
   #written(row: TableRow, column: ValueColumn, sign: VitalSign): CellQuantity | undefined {
-    const quantity = parseQuantityCell(row.peek(column), sign, this.#table.layout.mark);
+    const cell = valueInJson(row.peek(column), row.cells);
+    const quantity = parseQuantityCell(cell, sign, this.#table.layout.mark);
+    // An app that splits a walk at midnight leaves a fraction. A small number with one may count thousands.
+    if (!quantity && sign === STEPS && /^\d{3,}\.\d+$/.test(cell)) return { value: Number(cell) };
     const [part, count = 0] = minorUnit(column.unit ?? column.assumedUnit ?? '') ?? [];
     if (column.rest === undefined || part === undefined || quantity === undefined) return quantity;
     if (quantity.unit !== undefined && minorUnit(ucumOf(quantity.unit))?.[0] !== part) return quantity;
@@ -87,16 +96,30 @@ export class VitalReader {
   }
 
   *vital(cell: ValueCell, earlier: readonly ReadingForm[] = []): Generator<ParsedItem> {
-    const { row, column, effective } = cell;
+    const { row, column } = cell;
     const { role: sign } = column;
     if (typeof sign !== 'object') return yield* this.#bothPressures(cell);
     if (sign === SYSTOLIC || sign === DIASTOLIC) return yield* this.#awaitOtherHalf(yield* this.#half(cell));
-    const { options, warnings } = this.#table;
+    const { layout, warnings } = this.#table;
     const quantity = yield* this.#quantity(cell, sign);
     if (quantity === undefined) return;
-    if (sign === STEPS && options.stepDays?.isCountedBy(options.name ?? '', effective) === false)
-      return warnings.add('not-a-reading', row.line, { column: column.text });
+    // A known app's table asks nothing about its columns.
+    const mayBeSkin = sign === TEMPERATURE && column.answer === undefined;
+    const site = mayBeSkin && layout.columns.find((one) => !one.answer && namesPlace(one, row.peek(one)));
+    if (site || (sign === STEPS && !this.#isCounted(cell, quantity.value)))
+      return warnings.add('not-a-reading', row.line, { column: (site || column).text });
     yield this.#vitalItem(cell, readingOf(cell, sign, quantity), column.text, quantity, earlier);
+  }
+
+  /** Whether no other file, and no other source in this table, has counted more steps at that time. */
+  #isCounted({ row, effective }: ValueCell, steps: number): boolean {
+    const { name = '', stepDays, survey, surveying } = this.#table.options;
+    const { at, format: { days } = {} } = this.#table.layout;
+    // Each daily total stands alone, and the one for all devices comes first.
+    const source = days ? `${row.line}` : row.peek(at.source);
+    if (source) surveying?.steps.add(source, effective, row.peek(at.event) === days?.all ? Infinity : steps);
+    if (source && survey?.steps.isCountedBy(source, effective) === false) return false;
+    return stepDays?.isCountedBy(name, effective) !== false;
   }
 
   /** Makes the record of a vital sign. An equal one of the same day or minute gets a number in its key, if the user keeps it. */
@@ -134,13 +157,13 @@ export class VitalReader {
    */
   *#quantity(cell: ValueCell, sign: VitalSign): Generator<ParsedItem, CellQuantity | undefined> {
     const { row, column } = cell;
-    const { format } = this.#table.layout;
+    const { format, isLaboratory } = this.#table.layout;
     this.#table.hasKnown = true;
     const text = row.take(column);
     const written = this.#written(row, column, sign);
     const unit = this.#understood(written?.unit ?? this.#unitOf(cell, sign), column, sign);
     const code = written ? format?.codeOf?.(written.value, unit ?? '', column.words) : deviceWord(text);
-    if (code === 'error' || (written && unit === 'mg/dL' && isSensorError(written.value, row.cells)))
+    if (code === 'error' || (unit === 'mg/dL' && !isLaboratory && SENSOR_CODE.test(text)))
       yield reject(cell, 'device-error');
     else if (unit === null) yield reject(cell, 'ambiguous');
     else if (code !== undefined) {
@@ -153,7 +176,9 @@ export class VitalReader {
       if (sign === GLUCOSE) yield this.#table.result(cell, result, this.#table.rowContext(cell).notes);
       else yield reject(cell, 'not-a-number');
     } else if (written === undefined) yield reject(cell, 'bad-value');
-    else if (!this.#asksUnit(unit, column, sign)) return unit === undefined ? written : { ...written, unit };
+    // The first pass goes on without a unit, to ask about equal readings at the same time.
+    else if (!this.#asksUnit(unit, column, sign) || this.#table.options.surveying)
+      return unit === undefined ? written : { ...written, unit };
     return undefined;
   }
 
@@ -251,6 +276,14 @@ export class VitalReader {
   }
 }
 
+/** The value in a cell such as `[{"value": 48, "date": "2026-03-13"}]`, if the rest only repeats the row. */
+function valueInJson(cell: string, cells: readonly string[]): string {
+  const [only, other] = /^[[{]/.test(cell) ? objectsOf(tryParseJson(utf8(cell.replaceAll("'", '"')))) : [];
+  const { value, ...rest } = only ?? {};
+  const isPlain = other === undefined && Object.values(rest).every((one) => cells.includes(String(one)));
+  return typeof value === 'number' && isPlain ? value.toFixed(4) : cell;
+}
+
 /** Whether the user's answer may replace a heading's unit, or a word in a cell. */
 const isUnknownUnit = (unit: string, column: ValueColumn, sign: VitalSign): boolean =>
   !fitsSign(unit, sign) &&
@@ -261,16 +294,10 @@ const isUnknownUnit = (unit: string, column: ValueColumn, sign: VitalSign): bool
 /** Whether two plausible quantities differ by no more than rounding does. */
 function isSameReading(first: CellQuantity, second: CellQuantity, sign: VitalSign): boolean {
   const [low, high] = sign.plausible;
-  const [a = Number.NaN, b = Number.NaN] = [first, second].map(({ value, unit = '' }) =>
-    convertUnit(value, unit, sign.ucum),
-  );
-  const tolerance = sign.step ?? a / 100;
-  return (
-    first.comparator === second.comparator &&
-    Math.abs(a - b) <= tolerance &&
-    Math.min(a, b) >= low &&
-    Math.max(a, b) <= high
-  );
+  const inUcum = ({ value, unit = '' }: CellQuantity) => convertUnit(value, unit, sign.ucum) ?? Number.NaN;
+  const [a, b] = [inUcum(first), inUcum(second)];
+  const isClose = first.comparator === second.comparator && Math.abs(a - b) <= (sign.step ?? a / 100);
+  return isClose && Math.min(a, b) >= low && Math.max(a, b) <= high;
 }
 
 const deviceWord = (text: string): DeviceCode | undefined =>

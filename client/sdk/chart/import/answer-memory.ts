@@ -188,7 +188,10 @@ const fileOf = (name: string): string => digestOf(name.replace(/^.*\//, ''));
 
 /** Identifies a kind of file by its headings. If they do not say what was measured, the words of its name count too. */
 function layoutOf(tables: readonly ImportTable[], name: string): string {
-  const headings = tables.map(({ columns }) => columns.map(({ heading }) => heading));
+  // The measures that rows name have neither a heading nor a position, and differ from file to file.
+  const headings = tables.map(({ columns }) =>
+    columns.flatMap(({ key, heading }) => (heading || key.startsWith('#') ? heading : [])),
+  );
   const isVague = headings.some((row) => {
     const roles = row.map((heading) => columnRoleFor(normalizeHeading(heading)));
     return (

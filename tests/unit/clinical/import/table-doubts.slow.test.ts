@@ -25,6 +25,12 @@ const EARLY = `${DAY} 07:49`;
 const EVENING = `${DAY}T19:49:00Z`;
 const around = (members: object, row: object = { time: EARLY, pulse: 60 }): string =>
   JSON.stringify({ ...members, readings: [row] });
+const DAYS = Array.from({ length: 70 }, (_, i) =>
+  new Date(Date.UTC(2023, 0, i + 1)).toISOString().slice(0, 10),
+);
+const DIARY = DAYS.map((day) => `60 ${day}`);
+const diary = (heading: string, cellOf: (i: number) => string | number): string =>
+  [`Date,Pulse,${heading}`, ...DAYS.map((day, i) => `${day},60,${cellOf(i)}`)].join('|');
 
 it.each<[string, string, string[], object, string[]]>([
   [
@@ -202,6 +208,93 @@ it.each<[string, string, string[], object, string[]]>([
     { lines: { 'sample: urine': 'specimen' } },
     ['sample: urine=?'],
   ],
+  [
+    'a unit beside a list',
+    around({ unit: 'g' }, { date: DAY, weight: 900 }),
+    ['unit: g=?'],
+    { units: [{ unit: 'g' }] },
+    ['0.9'],
+  ],
+  [
+    'a scale beside a list',
+    around({ scale: 0.1 }),
+    ['scale: 0.1=?'],
+    { lines: { 'scale: 0.1': 'ignore' } },
+    [`60 ${AT}`],
+  ],
+  [
+    'a date beside rows that have only that of their entry',
+    around({ date: NEXT }, { created: DAY, pulse: 60 }),
+    [`date: ${NEXT}=?`],
+    { lines: { [`date: ${NEXT}`]: 'ignore' } },
+    ['60'],
+  ],
+  ...['Paolo', 'paolo'].map((name) => [
+    `the only list, "${name}"`,
+    JSON.stringify({ [name]: [{ date: DAY, pulse: 60 }] }),
+    [`${name}=?`],
+    { lines: { [name]: 'skip' } },
+    ['not-a-reading'],
+  ]),
+  [
+    'another date under an unknown heading',
+    `Date,Taken,Pulse|${NEXT},${DAY},60`,
+    ['Date=time?', 'Taken=ignore?'],
+    { columns: { Date: 'ignore', Taken: 'time' } },
+    ['60'],
+  ],
+  [
+    'hours that look like a heart rate',
+    `Date,Fasting (hr),Steps|${DAY},36,900`,
+    ['Fasting (hr)=?'],
+    { columns: { Fasting: 'ignore' } },
+    ['900'],
+  ],
+  [
+    'a site beside a time of day',
+    `Date,Temp (C),Site|${DAY},37,Ear|${NEXT},33,Skin at bedtime`,
+    ['Site=skip?'],
+    { columns: { Site: 'skip' } },
+    ['37', 'not-a-reading'],
+  ],
+  [
+    'steps that two unknown things counted',
+    `Time,Steps,Via|${EARLY},90,wrist unit|${EARLY},80,pocket`,
+    ['Via=ignore?'],
+    { columns: { Via: 'device' } },
+    [`90 ${AT}`, 'not-a-reading'],
+  ],
+  [
+    'names in a long diary',
+    diary('Kto', (i) => (i < 40 ? 'Tom' : 'Ann')),
+    ['Kto=?'],
+    { columns: { Kto: 'person' }, people: ['Ann'] },
+    [...DIARY.slice(40), 'other-person'],
+  ],
+  [
+    'the only column of dates, and reads whole hours',
+    'Jour,Heure,Pouls|13/03/2024,7h49,60|13/03/2024,17h,61',
+    ['Jour=time?'],
+    { columns: { Jour: 'time' } },
+    [`60 ${AT}`, `61 ${DAY}T17:00:00Z`],
+  ],
+  [
+    'many remarks at once',
+    `Date,Pulse${'12345678'.replaceAll(/./g, '|# Ran $&k')}|${DAY},60`,
+    [...[1, 2, 3, 4, 5].map((one) => `# Ran ${one}k=?`), '#=?'],
+    { lines: { '#': 'ignore' } },
+    ['60'],
+  ],
+  [
+    'a list of lists',
+    JSON.stringify([
+      [DAY, 60],
+      [NEXT, 61],
+    ]),
+    ['#1=time?', '#2=?'],
+    { columns: { '#1': 'time', '#2': 'pulse' } },
+    ['60', `61 ${NEXT}`],
+  ],
 ])('asks about %s, and follows the answer', async (_, table, asked, answers, expected) => {
   expect(await outcomeOf(table)).toEqual(asked);
   expect(await outcomeOf(table, answers)).toEqual(expected);
@@ -226,6 +319,77 @@ it.each<[string, string, string[], object?]>([
     `Date,BG (mg/dL),Trend|${DAY},10,NOT COMPUTABLE`,
     ['device-error'],
   ],
+  ['such a code without any other sign of a sensor', `Date,BG (mg/dL)|${DAY},10.0`, ['device-error']],
+  [
+    'the larger source of steps in each hour',
+    `Time,Steps,Source|${EARLY},50,Watch 5|${DAY} 07:55,40,Watch 5|${EARLY},80,Watch 6|${DAY} 19:49,30,Watch 6`,
+    [`50 ${AT}`, `40 ${DAY}T07:55:00Z`, `30 ${EVENING}`, 'not-a-reading'],
+  ],
+  [
+    'the larger source of named steps',
+    `Time,Type,Value,sourceName,device|${EARLY},StepCount,50,Health,Watch|${EARLY},StepCount,80,Health,iPhone`,
+    [`80 ${AT}`, 'not-a-reading'],
+  ],
+  [
+    'other measures that name a heart rate',
+    `Date,Heart Rate Variability (ms),Sleep [Core] (hr),Steps|${DAY},45,40,900`,
+    ['900', 'column-qualified', 'column-qualified'],
+  ],
+  [
+    "only one person's column, once the other is named",
+    `Date,Pulse (Ida),Pulse (Tom)|${DAY},60,90`,
+    ['60', 'column-qualified'],
+    { columns: { 'Pulse (Ida)': 'pulse' } },
+  ],
+  [
+    "no skin temperature in a known app's table",
+    `Date,Temp (C),Meal Marker,Site|${DAY},33,,Skin|${DAY},37,,Ear`,
+    ['37', 'not-a-reading'],
+  ],
+  ['the unit of its rows beside a list', around({ unit: 'bpm', date: NEXT }), [`60 ${AT}`]],
+  ['the end of a reading on another day', `Date,End date,Pulse|${DAY},${NEXT},60`, ['60']],
+  [
+    'groups that never share a day in a long diary',
+    diary('Term', (i) => (i < 40 ? 'spring' : 'break')),
+    DIARY,
+  ],
+  [
+    'many numbers under a unit',
+    `${diary('Burned (cal)', (i) => 2000 + (i % 9))}|${DAYS[0]},60,2000`,
+    [...DIARY, undefined],
+  ],
+  [
+    'a rating of results',
+    `Date,Test,Result,lab_flag|${DAY},Sodium,140,average|${DAY},Urea,4,optimal`,
+    ['140', '4'],
+  ],
+  [
+    'an activity',
+    `Time,Pulse,Activity Description|${EARLY},60,Mowing the lawn|${DAY} 19:49,61,`,
+    [`60 ${AT}`, `61 ${EVENING}`],
+  ],
+  ['rows with spaces for their separator', `Date\tPulse|${DAY}   60\t|${NEXT} 61`, ['60', `61 ${NEXT}`]],
+  [
+    'fractions of steps, unless they may be thousands',
+    `Date,Steps|${DAY},9015.53|${NEXT},8.5`,
+    ['9015.53', 'bad-value'],
+  ],
+  [
+    'a measure in the rows that the user has named',
+    `Date,Metric,Value|${DAY},steps,900|${DAY},resting_hr,50|${DAY},vo2,41|${DAY},mood,3`,
+    ['900', '50', '41', 'measure-unknown'],
+    { columns: { resting_hr: 'heart rate', vo2: 'laboratory result' } },
+  ],
+  [
+    'JSON in a cell, unless it says more',
+    `Date;Pulse|${DAY};[{'value': 60, 'on': '${DAY}'}]|${NEXT};[{'value': 61, 'on': '${DAY}'}]`,
+    ['60', 'bad-value'],
+  ],
+  [
+    'a single other date beside the rows',
+    `Date,Pulse,From|${DAY},60,${NEXT}|${NEXT},61,`,
+    ['60', `61 ${NEXT}`],
+  ],
 ])('reads %s without a question', async (_, table, expected, answers) => {
   expect(await outcomeOf(table, answers)).toEqual(expected);
 });
@@ -236,4 +400,22 @@ it('asks about an unknown zone together with the zone', async () => {
     'time zone: IST=?',
     'zone-missing',
   ]);
+});
+
+it('offers the unknown measures in rows for naming', async () => {
+  const text = `Date,Metric,Value\n${DAY},steps,900\n${DAY},resting_hr,50`;
+  const { items, form } = await openRecords([Buffer.from(text)], { name: 'table', subject: 'Patient/1' });
+  await Array.fromAsync(items);
+  expect(form.tables[0].columns.slice(3)).toEqual([{ key: 'resting_hr', heading: '', samples: ['50'] }]);
+});
+
+it('asks about an unread list along with the other questions', async () => {
+  const lists = { weights: [{ date: DAY, weight: 90 }], Tom: [{ date: DAY, bw: 60 }] };
+  expect(await outcomeOf(JSON.stringify(lists))).toContain('Tom=?');
+  expect(await outcomeOf(JSON.stringify(lists), { units: [{ unit: 'kg' }] })).toEqual(['90', 'file-unknown']);
+});
+
+it('asks about equal readings of two lists along with their unit', async () => {
+  const lists = { weight: [{ date: DAY, weight: 90 }], log: [{ weight: 90, date: DAY }] };
+  expect(await outcomeOf(JSON.stringify(lists))).toEqual(['weight=?', 'weight=keep?']);
 });

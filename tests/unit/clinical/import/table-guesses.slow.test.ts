@@ -609,7 +609,7 @@ it.each<[string, string, string[], object?]>([
   [
     'people whose first known measure is far down',
     `Date,Type,Value,Wearer${`|${DAY} 08:00,Mood,3,Tom`.repeat(2_001)}|${DAY} 08:00,Pulse,60,Ann`,
-    ['column-unclear?'],
+    ['column-unclear?', 'person-missing?'],
   ],
   [
     'people whose first known measure follows many headings',
