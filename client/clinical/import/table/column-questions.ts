@@ -1,5 +1,5 @@
 /** Finds the columns that may change whose a value is or what it means, and that only the user can explain. */
-import { HEIGHT, WEIGHT } from '../../codes/vital-sign-codes.ts';
+import { HEIGHT, STEPS, WEIGHT } from '../../codes/vital-sign-codes.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { isOtherSpecimen, titlesOtherSpecimen } from '../../laboratory/specimen-names.ts';
 import { rejection, type ParsedItem, type RejectCode, type RejectDetails } from '../import-item.ts';
@@ -8,7 +8,7 @@ import { normalizeHeading, parseMeridiem } from './column-heading.ts';
 import { hasRole, isVitalRole, namesOtherEvent } from './column-names.ts';
 import { contradictsRows, doubtIn, parseZoneCell } from './doubts.ts';
 import { columnKeys, hasNamedRows, isMeasured, type ImportColumn, type TableHeader } from './header-row.ts';
-import { isInertColumn, isInertLabel, nameIn, namesOwner } from './inert.ts';
+import { isInertColumn, isInertLabel, nameIn, namesDevice, namesOwner } from './inert.ts';
 import { panelColumn, type TableLayout } from './layout.ts';
 import { parseTimeCell, type TimeCell } from './parse-time.ts';
 import { areMost, isNumber, mayHoldPeople, namesTest, someOf } from './proposals.ts';
@@ -19,7 +19,6 @@ import { plainText } from './table-row.ts';
 export const EARLIER_RESULT = /\((?:previous|prev|prior|vorwert|vorbefund|change|delta)\b/i;
 
 const ID_HEADING = /^$|id$|\b(?:no|nr|number|code|slot|memory)\b/;
-const DEVICE_HEADING = /\b(?:device|source)\b/;
 const NUMBERED_PERSON = new RegExp(`^(?:${WHO})[ _-]?\\d`, 'i');
 /** The one name under such a heading is not the patient's. */
 const STAFF_HEADING =
@@ -28,8 +27,6 @@ const TIME_REMARK = /\((?!est\.|local|iso|\d\d ?h).*[^\P{L}ymdhstja].*\)/iu;
 /** A heading such as "Weight (0.1 kg)", "Pulse (30 s)" or "Fasting (hr)". */
 const SCALED = /\b0[.,]0*1\b|[/*×x] ?(?:10+|15|30)\b|\b(?:10|15|30) ?s(?:ec)?\b|(?<!rate |pulse )\(hr\)/i;
 const GROUPS_MAX = 6;
-/** In this many days, two people would have measured on the same one. */
-const DIARY_DAYS_MIN = 60;
 const CELLS_MAX = 2_000;
 /** A fraction or a sentence shows that its column holds measurements or remarks. */
 const NO_LABEL = /^[+-]?\d*[.,]\d+(?: ?\D+)?$|^(?:\S+ ){5}/;
@@ -120,7 +117,7 @@ export class ColumnQuestions {
       if (hasRole([column], 'note', 'status', 'kind') && column !== naming) return 'inert';
       if (this.#panel && column.role === 'test' && column !== this.#panel) return 'component';
       if (column.role !== undefined || tellsPeopleApart(column)) return undefined;
-      if (DEVICE_HEADING.test(column.words)) return 'device';
+      if (/\b(?:device|source)\b/.test(column.words)) return 'device';
       if (isInertColumn(column)) return 'inert';
       if (isOwnersNamePart(column)) return 'stated';
       return /\bname$/.test(column.words) ? 'name' : 'unread';
@@ -240,6 +237,9 @@ export class ColumnQuestions {
       const [doubt, some = []] = [...doubts].find(([one]) => this.#matters(one)) ?? [];
       const isReadable = doubt === 'skip' || some.every(isReadableTime);
       if (doubt) return ask('column-unclear', isReadable && doubt, { samples: someOf(some), ...person });
+      const hasSteps = this.#sharesDays && layout?.values.some(({ role }) => role === STEPS);
+      if (hasSteps && !layout?.at.source && !column.role && filled.length > 1 && filled.some(namesDevice))
+        return ask('column-unclear', 'device', { ...person });
       // The owner's only name is compared with the patient's.
       const isOpen = kind === 'stated' ? filled.length > 1 : ['unread', 'name'].includes(kind);
       const isSettled = !isOpen || !hasLabel || isHarmless;
@@ -254,8 +254,7 @@ export class ColumnQuestions {
   #mayDivide({ column, hasName }: Watched, filled: readonly string[]): boolean {
     const isSpread = column.text.endsWith(')') || 2 * filled.length > this.#rows;
     if (filled.length > GROUPS_MAX && isSpread && filled.every(isNumber)) return false;
-    const isDiary = this.#rows >= DIARY_DAYS_MIN && !filled.some((cell) => /^[\p{Lu}\p{Lo}]/u.test(cell));
-    return this.#sharesDays || (!isDiary && (hasName === true || areFewCodes(filled)));
+    return this.#sharesDays || hasName === true || areFewCodes(filled);
   }
 
   /** Of several values, the only one with numbers is likely to be the result. */

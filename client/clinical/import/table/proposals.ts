@@ -22,6 +22,7 @@ import { isInertColumn } from './inert.ts';
 import { isUsualResult } from './laboratory-result.ts';
 import type { TableLayout } from './layout.ts';
 import { parseTimeCell } from './parse-time.ts';
+import { isOwnersNamePart } from './table-people.ts';
 import { sampleCells, type SampleRows } from './time-columns.ts';
 
 const SAMPLES_MAX = 4;
@@ -96,7 +97,7 @@ function evidentMeaning(
   if (lacks('test') && areMost([...new Set(cells)], namesTest)) return 'test name';
   const isUnit = (cell: string): boolean =>
     /^(?:%|\D.+|.+\/.+)$/.test(cell) && !!(knownUnit(cell) ?? parseLabUnit(cell));
-  if (lacks('unit') && areMost(cells, isUnit)) return 'unit';
+  if (lacks('unit') && !isOwnersNamePart(column) && areMost(cells, isUnit)) return 'unit';
   if (lacks('range') && areMost(cells, (cell) => /^[\d.]+ ?[-–] ?[\d.]+$/.test(cell)) && !lacks('test'))
     return 'reference range';
   const isMass = fitsSign(knownUnit(column.text) ?? '', WEIGHT);

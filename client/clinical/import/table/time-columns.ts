@@ -225,6 +225,9 @@ export function rivalTimes({ groups, otherDates }: TableLayout, rows: SampleRows
   const isSent = /stamp|stempel|temporal|horodat/.test(used.words) && / [\d:]+ ?[APM]*$/.test(first(used));
   if ((isSent && differing.length > 0) || others.some((one) => contradictsUnixTime(one, used, rows)))
     return [used, ...others].map((one) => [one, one === used ? 'ignore' : 'time']);
+  // A column that is called only "Date" may date the row, and a time beside it only a part of it.
+  const day = differing.find((one) => one.role === 'time' && !/[ :]/.test(one.words + first(one)));
+  if (day) return [used, ...dated].map((one) => [one, one === day ? 'time' : 'ignore']);
   const isFull = ({ index }: ImportColumn): boolean => 2 * sampleCells(rows, index).length > rows.length;
   const unknown = differing.filter((one) => (one.answer ?? !one.role) && isFull(one));
   if (unknown.length === 0 || isEntryTime(used.words)) return [];

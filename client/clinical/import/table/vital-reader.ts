@@ -39,7 +39,7 @@ const DEVICE_WORDS = [
   ['error', /^(?:e|er|err|error|fehler|erreur) ?\d*$/],
 ] as const;
 /** The status codes of a Dexcom receiver that would pass for a glucose in mg/dL. Copies of its data keep them. */
-const SENSOR_CODE = /^(?:9|1[0-2])(?:[.,]0+)?$/;
+const SENSOR_CODE = /^(?:9|1[0-2])(?:[.,]0+)?(?: ?mg\/dl)?$/i;
 const BOTH_PRESSURES = /^(\d{2,3})\s*[/|\\-]\s*(\d{2,3})\s*(.*)$/;
 /** Measures that a day has only once, however often they are written. */
 const DAILY: readonly VitalSign[] = [STEPS, HEIGHT, BODY_MASS_INDEX];

@@ -229,7 +229,7 @@ it.each<[string, string, string[], object, string[]]>([
     { lines: { [`date: ${NEXT}`]: 'ignore' } },
     ['60'],
   ],
-  ...['Paolo', 'paolo'].map((name) => [
+  ...['Paolo', 'paolo', 'james'].map((name) => [
     `the only list, "${name}"`,
     JSON.stringify({ [name]: [{ date: DAY, pulse: 60 }] }),
     [`${name}=?`],
@@ -263,6 +263,27 @@ it.each<[string, string, string[], object, string[]]>([
     ['Via=ignore?'],
     { columns: { Via: 'device' } },
     [`90 ${AT}`, 'not-a-reading'],
+  ],
+  [
+    'steps of known devices under an unknown heading',
+    `Time,Steps,Via|${EARLY},90,Watch|${EARLY},80,iPhone`,
+    ['Via=device?'],
+    { columns: { Via: 'device' } },
+    [`90 ${AT}`, 'not-a-reading'],
+  ],
+  [
+    'a day beside the start of its night',
+    `Date,Bedtime Start,Steps|${DAY},2024-03-12T23:27:00Z,900`,
+    ['Bedtime Start=ignore?', 'Date=time?'],
+    { columns: { 'Bedtime Start': 'ignore', Date: 'time' } },
+    ['900'],
+  ],
+  [
+    'names in lower case in a long diary',
+    diary('Kto', (i) => (i < 40 ? 'tom' : 'ann')),
+    ['Kto=ignore?'],
+    { columns: { Kto: 'person' }, people: ['ann'] },
+    [...DIARY.slice(40), 'other-person'],
   ],
   [
     'names in a long diary',
@@ -348,11 +369,8 @@ it.each<[string, string, string[], object?]>([
   ],
   ['the unit of its rows beside a list', around({ unit: 'bpm', date: NEXT }), [`60 ${AT}`]],
   ['the end of a reading on another day', `Date,End date,Pulse|${DAY},${NEXT},60`, ['60']],
-  [
-    'groups that never share a day in a long diary',
-    diary('Term', (i) => (i < 40 ? 'spring' : 'break')),
-    DIARY,
-  ],
+  ['a surname that is also a unit', `Last name,Date,Pulse|Stone,${DAY},60`, ['60']],
+  ['a status code with its unit', `Date,Glucose|${DAY},10 mg/dL`, ['device-error']],
   [
     'many numbers under a unit',
     `${diary('Burned (cal)', (i) => 2000 + (i % 9))}|${DAYS[0]},60,2000`,
