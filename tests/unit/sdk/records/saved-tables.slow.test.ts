@@ -102,13 +102,15 @@ it.each(INSTALLED_RELEASES)(
           zone: 'UTC',
           ...(file === TABLES[1] && { people: ['Pound'], units: [{ unit: 'lb' }] }),
         });
-    expect(await count('Observation')).toBe(isAtLeast(release, '0.5.0') ? 12 : 10);
+    // The fixture of 0.3.0 lacks the creatinine, which today's import then adds for review.
+    const lacking = Number(release === '0.3.0');
+    expect(await count('Observation')).toBe(isAtLeast(release, '0.5.0') ? 12 : 10 - lacking);
     const before = await open();
 
     const today = network.client(maria.keys, { localCodes: sampleCodes() });
     for (const file of [...TABLES, ...DOCUMENTS]) await today.chart().import(file, { zone: 'UTC' });
     expect([await count('Observation'), await count('DocumentReference')]).toEqual([12, 1]);
-    expect(await open()).toEqual(before);
+    expect(await open()).toEqual([before[0], before[1] + lacking]);
     expect(JSON.stringify((await today.chart().keyInformation()).sections)).toContain('Latex allergy: None');
   },
 );
