@@ -66,7 +66,7 @@ const textOfHead = (head: Uint8Array): string =>
     .trimStart();
 
 /** Names of the first entries in Office archives. An ordinary archive may contain such files further on. */
-const OFFICE_FIRST = /^(?:\[Content_Types\]\.xml|(?:_rels|docProps|customXml|xl)\/)/;
+const OFFICE_FIRST = /^(?:\[Content_Types\]\.xml|(?:_rels|docProps|customXml|xl|\[trash\])\/)/;
 /** A part of a Word or PowerPoint file. A folder of letters may be named `word` too. */
 const DOCUMENT_PART = /^(?:word|ppt)\/(?:_rels\/|media\/image\d|[\w/]+\.xml)/;
 const IWORK_FIRST = /^(?:(?:Index|Data|Metadata)\/|preview)/;

@@ -82,8 +82,8 @@ export class VitalReader {
   #written(row: TableRow, column: ValueColumn, sign: VitalSign): CellQuantity | undefined {
     const cell = valueInJson(row.peek(column), row.cells);
     const quantity = parseQuantityCell(cell, sign, this.#table.layout.mark);
-    // An app that splits a walk at midnight leaves a fraction. A small number with one may count thousands.
-    if (!quantity && sign === STEPS && /^\d{3,}\.\d+$/.test(cell)) return { value: Number(cell) };
+    // An app that splits a walk at midnight leaves a fraction. A small number with a short one may count thousands.
+    if (!quantity && sign === STEPS && /^\d+(\d\d\.|\.\d{4})\d+$/.test(cell)) return { value: Number(cell) };
     const [part, count = 0] = minorUnit(column.unit ?? column.assumedUnit ?? '') ?? [];
     if (column.rest === undefined || part === undefined || quantity === undefined) return quantity;
     if (quantity.unit !== undefined && minorUnit(ucumOf(quantity.unit))?.[0] !== part) return quantity;

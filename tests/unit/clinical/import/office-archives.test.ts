@@ -9,6 +9,10 @@ it('takes a folder of letters that is named "word" for an archive', () => {
   expect(detect('word/', 'word/letter.pdf')).toBe('zip');
 });
 
+it('knows a workbook that SharePoint has edited in place', () => {
+  expect(detect('[trash]/0000.dat', '_rels/.rels')).toBe('xlsx');
+});
+
 it.each([
   ['word/numbering.xml'],
   ['word/', 'word/document.xml'],

@@ -389,8 +389,8 @@ it.each<[string, string, string[], object?]>([
   ['rows with spaces for their separator', `Date\tPulse|${DAY}   60\t|${NEXT} 61`, ['60', `61 ${NEXT}`]],
   [
     'fractions of steps, unless they may be thousands',
-    `Date,Steps|${DAY},9015.53|${NEXT},8.5`,
-    ['9015.53', 'bad-value'],
+    `Date,Steps|${DAY},9015.53|${NEXT},8.5|2024-05-15,74.442287`,
+    ['9015.53', 'bad-value', '74.442287 2024-05-15'],
   ],
   [
     'a measure in the rows that the user has named',

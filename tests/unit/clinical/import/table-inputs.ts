@@ -178,7 +178,7 @@ export const TABLE_INPUTS: readonly ImportTestCase[] = [
     file: 'com.samsung.shealth.step_daily_trend.20260215.csv',
     content: SAMSUNG_DAYS,
     stored: ['Steps 9001 steps 2026-02-03', 'Steps 3300 steps 2026-02-04'],
-    leftOut: ['source type not-a-reading'],
+    leftOut: ['count not-a-reading'],
   },
   {
     name: 'the days of Garmin, which stand under no heading',
