@@ -2,7 +2,6 @@
 import { parseMeridiem } from './column-heading.ts';
 import { isEntryTime, namesOtherEvent, timeColumnRank } from './column-names.ts';
 import type { ImportColumn } from './header-row.ts';
-import type { TableLayout } from './layout.ts';
 import { parseTimeCell, type TimeCell } from './parse-time.ts';
 import { isBlankCell } from '../../datatypes/parse-value.ts';
 import { MINUTE_MS } from '#base';
@@ -207,9 +206,10 @@ const OTHER_TIME = /\b(?:end|onset|wake|sleep|week|month|next|due|last|local|utc
 /** A time that cannot be a mere number. */
 const isTime = (cell: string): boolean =>
   /\d[-./:]\d|\p{L}.*\d{4}|^\d{10}|^20\d{6}$/u.test(cell) && parseTimeCell(cell) !== undefined;
+type TableTimes = Readonly<{ groups: readonly TimeGroup[]; otherDates: readonly ImportColumn[] }>;
 
 /** The columns of times that contradict each other, each with the likeliest answer. */
-export function rivalTimes({ groups, otherDates }: TableLayout, rows: SampleRows): [ImportColumn, string][] {
+export function rivalTimes({ groups, otherDates }: TableTimes, rows: SampleRows): [ImportColumn, string][] {
   const used = groups[0]?.date;
   const first = ({ index }: ImportColumn): string => sampleCells(rows, index)[0] ?? '';
   const others = otherDates.filter((one) => (one.answer ?? 'time') === 'time' && isTime(first(one)));
