@@ -494,7 +494,12 @@ const HL7_FIXTURES = new URL('../../../fixtures/hl7/', import.meta.url);
 export const FIXTURES: readonly ReimportCase[] = [
   ...IMPORT_INPUTS.filter(
     ({ stored, leftOut = [] }) => stored.length > 0 && !leftOut.join().includes('breaks-off'),
-  ).map(({ answers = [], ...input }) => ({ ...input, options: optionsOf(answers) })),
+  ).map(({ answers = [], ...input }) => ({
+    ...input,
+    options: optionsOf(answers),
+    // These tests give every table a zone, which an unknown one in a cell may contradict.
+    answers: { lines: { ...optionsOf(answers).lines, 'time zone: CST': 'ignore' } },
+  })),
   {
     name: 'an HL7 admission with a local critical flag',
     file: 'admission.hl7',

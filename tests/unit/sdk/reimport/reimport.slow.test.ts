@@ -98,9 +98,10 @@ describe.each(RELEASES)('importing again what %s imported', (release) => {
   it.each(fixtures)('doubles no record of the fixture $name', async (input) => {
     const { network, maria } = await openClinic();
     const stored = await countAfter(await releasedClientOf(release, network, maria.keys), input);
-    const total = await countAfter(maria, input);
+    const today = { ...input, options: { ...input.options, ...input.answers } };
+    const total = await countAfter(maria, today);
     // Today's import may read more of a file, but no more than it gives an empty chart.
-    expect(total).toBe(total > stored ? await countAfter((await openClinic()).maria, input) : stored);
+    expect(total).toBe(total > stored ? await countAfter((await openClinic()).maria, today) : stored);
   });
 
   it('keeps an HL7 result erased when it is resent with a new time, but stores a new value', async () => {
