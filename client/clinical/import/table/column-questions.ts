@@ -204,6 +204,7 @@ export class ColumnQuestions {
       if (!isOpen || !this.#matters(doubt) || (doubt === 'time zone' && (zone ?? text) === text)) return [];
       return rejection(line, 'line-unclear', { column, choices: ['ignore'] });
     });
+    const lacksDevices = this.#sharesDays && layout && !layout.at.source && hasRole(layout.values, STEPS);
     const columns = [...this.#all].flatMap(([key, watched]): ParsedItem[] => {
       const { column, kind, header, hasLabel, isHarmless, cells } = watched;
       const filled = [...cells].filter((cell) => !isBlankCell(cell));
@@ -237,8 +238,7 @@ export class ColumnQuestions {
       const [doubt, some = []] = [...doubts].find(([one]) => this.#matters(one)) ?? [];
       const isReadable = doubt === 'skip' || some.every(isReadableTime);
       if (doubt) return ask('column-unclear', isReadable && doubt, { samples: someOf(some), ...person });
-      const hasSteps = this.#sharesDays && layout?.values.some(({ role }) => role === STEPS);
-      if (hasSteps && !layout?.at.source && !column.role && filled.length > 1 && filled.some(namesDevice))
+      if (lacksDevices && !column.role && filled.length > 1 && filled.some(namesDevice))
         return ask('column-unclear', 'device', { ...person });
       // The owner's only name is compared with the patient's.
       const isOpen = kind === 'stated' ? filled.length > 1 : ['unread', 'name'].includes(kind);
