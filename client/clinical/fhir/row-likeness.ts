@@ -88,7 +88,7 @@ const asStored = (values: readonly string[], signs: typeof MEASURED): string[] =
 export const withDayAndMonthExchanged = (time: string): string =>
   time.replace(/^(\d{4})-(\d\d)-(0\d|1[0-2])/, '$1-$3-$2');
 
-/** What is left of a reading whatever test and time of day it is given: its day, with each of its numbers. */
+/** A reading's day with each of its numbers. These traces ignore its test and time of day. */
 export const dayTraces = ({ category, time, value }: Omit<RowReading, 'statement' | 'test'>): RowTrace[] =>
   value.split(/(?<=\d)\/(?=\d)/).map((one) => ({
     text: `${time.slice(0, 10)}  ${one}`,

@@ -112,7 +112,7 @@ interface Match<Row> {
   readonly decision: string;
 }
 
-/** What the whole file shows. */
+/** The matches in the whole file. */
 interface Survey {
   readonly holders: ReadonlyMap<string, readonly Holder[]>;
   /** The likenesses, by `likenessOf`, of the decided readings that the file has. */

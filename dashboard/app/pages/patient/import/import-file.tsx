@@ -36,7 +36,7 @@ import { hasQuestions, ImportQuestions, isPatientUnambiguous } from './import-qu
 import { ImportResultNotice } from './import-report.tsx';
 
 type Chosen = ImportPreviewInput['file'];
-/** What the user has said about the chart's earlier readings of the file. */
+/** The user's answers about the chart's earlier readings of the file. */
 type Choices = Pick<ImportInput, 'keepsEarlier' | 'alikeRows'>;
 
 /** Turns the selection into one import: a single file as it is, or a folder or several files combined. */
