@@ -29,6 +29,7 @@ import {
 import { ClientError, errorFor } from '#node/api';
 import type { Connection } from '../../network/connection.ts';
 import { followState } from '../../network/ledger/follow-state.ts';
+import { viewOf } from '../../network/ledger/proven-view.ts';
 import type { BoxUnlocker } from '../team-keys/box-unlocker.ts';
 import type { CallOptions } from '../../network/transport/call-options.ts';
 import { openGenerationChain, type GenerationChain, type LedgerGeneration } from './generation-chain.ts';
@@ -116,12 +117,16 @@ export async function loadGenerations(
     isAllowed: (box: LockedBox) => boolean,
   ): Promise<Uint8Array | undefined> => {
     const proven = await state.read([stateKeys.lockedBoxes(patient, generation.serial)], options);
-    for (const [position, box] of [
-      ...readLockedBoxes(proven.get, patient, generation.serial).boxes.entries(),
-    ].toReversed()) {
+    const { boxes, requesters } = readLockedBoxes(proven.get, patient, generation.serial);
+    for (const [position, box] of [...boxes.entries()].toReversed()) {
       const secret = isAllowed(box) && (await unlocker.open(generation, box, position, options));
       if (secret instanceof ClientError) faults.push(secret);
-      else if (secret) return secret;
+      else if (secret) {
+        // A first opening adds a requester. A write that learned this from its next proof would need that proof twice.
+        if (viewOf(options)?.writesFor && !requesters.some(({ person }) => equalBytes(person, keys.id)))
+          state.views.invalidate(patient);
+        return secret;
+      }
     }
     return undefined;
   };
