@@ -16,6 +16,9 @@ const STORIES = {
     'new echo #1 9h by hl7-file withdrawal:order-cancelled order:second; withdraw echo by hl7-file',
     // A weight without a code was not among the latest values if it was sent as text.
     'new weight 70 2h by nightly-import code:none value:text-with-unit',
+    // An unknown test that was filed as a procedure had no mark, although nothing had judged its value.
+    'new spinal-glucose 0.8 14h by fhir-message value:approximate category:procedure',
+    'new urine-potassium 150 3h by fhir-create range:none category:procedure specimen:named',
     // A flagged blood pressure without a category said that it was not checked.
     'new pressure 162/98 2h by fhir-create coding:oid category:none flag:usual',
     // The table of results had a test twice if its sender gave it no standard category.
