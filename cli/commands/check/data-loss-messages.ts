@@ -19,7 +19,7 @@ export const DATA_LOSS_MESSAGES: Readonly<Record<LostPart, string>> = {
 
 export function lostBlocksMessage(which: string): string {
   return (
-    `${which} are gone from this node. The other members restore them while the node runs. Another disk failure could lose records ` +
+    `${which} are gone from this node. While it runs, it restores those that another member has. Another disk failure could lose records ` +
     'before "phr status" says that the copies are complete.'
   );
 }

@@ -345,12 +345,17 @@ const checkCounts: Check = async ({ cluster: { members } }) => {
 };
 
 /** A node may not read a file that it has spoilt for a long time, so `phr check` reads them all. */
-const checkFiles: Check = async ({ cluster: { members, schedule, trace }, operators }) => {
+const checkFiles: Check = async ({ cluster: { members, schedule, trace, hadDisaster }, operators }) => {
+  // "The keys of a share that was just being saved can be lost too."
+  const areKeysLost = hadDisaster && members.every((member) => member.status()?.copies?.attachments);
   await Promise.all(members.map((member) => member.stop()));
   for (const [i, member] of members.entries()) {
     if (member.isDamaged || !(member.hasFailingDisk || i === schedule.seed % members.length)) continue;
     const { code, output } = await operators.run(member, ['check']);
-    if (code !== EXIT.ok) return failure('files-verify', `${member.name}: ${output}`);
+    const failed = output.split('\n').filter((line) => line.startsWith('failed'));
+    if (areKeysLost && failed.length === 1 && /^failed +records +about/.test(failed[0]!))
+      trace.count('exceptions', 'keys lost in a disaster');
+    else if (code !== EXIT.ok) return failure('files-verify', `${member.name}: ${output}`);
     trace.count('work', 'checked: data directories');
   }
   return undefined;
