@@ -28,6 +28,8 @@ const potassium = (value, ...more) => result('2823-3', [value, 'mmol/L'], ...mor
 const between = (low, high, more?) => ({ low: { value: low }, high: { value: high }, ...more });
 const withRanges = (code, value, ...referenceRange) => result(code, value, { referenceRange });
 const hba1c = (text, comparator?) => result('4548-4', [5.7, '%', comparator], range(text));
+const filedAs = (code) => ({ category: [{ coding: [{ code }] }] });
+const SAMPLED_PROCEDURE = { ...filedAs('procedure'), specimen: { display: 'Other' } };
 const UNKNOWN_FOCUS = { focus: [{ reference: 'urn:uuid:1' }] };
 
 it.each([
@@ -118,6 +120,15 @@ it.each([
   ['a value flagged as normal', false, potassium(4.2, flag('N'))],
   ['a meter’s glucose', false, result('15074-8', [7.5, 'mmol/L'], VITAL)],
   ['a sensor’s glucose', false, result('105272-9', [7.5, 'mmol/L'])],
+  [
+    'a procedure’s text beside a range',
+    true,
+    result('Xy', 'approx. 0.8', range('2-4'), filedAs('procedure')),
+  ],
+  ['an examination’s text beside a range', true, result('Xy', 'approx. 0.8', range('2-4'), filedAs('exam'))],
+  ['a score’s text beside a range', false, result('Coma scale', '15/15', range('13-15'), filedAs('survey'))],
+  ['a procedure’s number from a specimen', true, result('Xy', [150, 'mmol/L'], SAMPLED_PROCEDURE)],
+  ['an ECG whose order has a specimen', false, result('QRS', [90, 'ms'], SAMPLED_PROCEDURE, { id: 'hl7-1' })],
   ['an old result', false, potassium(5.9, { effectiveDateTime: '2025-01-01' })],
   ['a withdrawn result', false, potassium(5.9, UNKNOWN_FOCUS, { status: 'entered-in-error' })],
   ['a relative’s result', false, potassium(5.9, { focus: [{ reference: 'RelatedPerson/1' }] })],
