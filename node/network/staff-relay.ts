@@ -69,6 +69,7 @@ export class StaffRelay {
   /** Gives this institution's withdrawals to every member in reach that lacks them. */
   async tell(marks: ReadonlySet<string>): Promise<void> {
     const withdrawn = packMarks(marks).subarray(-MARKS_BYTES_MAX);
+    this.#keep(this.#init.self, withdrawn);
     await Promise.all(
       this.#inReach().map(async (member) => {
         const told = this.#told.get(toHex(member));
@@ -76,6 +77,11 @@ export class StaffRelay {
         if (await this.#request(member, { withdrawn })) this.#told.set(toHex(member), withdrawn);
       }),
     );
+  }
+
+  /** The marks of the last `tell`, which outlast a restart. */
+  ownMarks(): string[] {
+    return unpackMarks(this.#known(this.#init.self).withdrawn);
   }
 
   /** Asks the institution for its policy, or else every member in reach. The strictest answer counts. */

@@ -9,7 +9,7 @@ const ROW_NAMESPACE = 'lent-wraps';
 
 export interface WithdrawalsInit {
   readonly self: Uint8Array;
-  readonly relay: Pick<StaffRelay, 'tell'>;
+  readonly relay: Pick<StaffRelay, 'tell' | 'ownMarks'>;
   readonly rows: Pick<LedgerStore, 'get' | 'put'>;
 }
 
@@ -28,8 +28,7 @@ export class Withdrawals {
   /** Tells the members of removed wraps at once, without waiting for the next list. */
   async remove(boxes: readonly Uint8Array[]): Promise<void> {
     for (const box of boxes) this.#removed.add(markOf(box));
-    // Before the first list, the members' copies may have withdrawals that this node has not worked out again.
-    if (this.#listed !== undefined) await this.#tell();
+    await this.#tell();
   }
 
   /** Call it before a list is sent, also if the stand-in is away. */
@@ -49,8 +48,11 @@ export class Withdrawals {
   }
 
   #tell(): Promise<void> {
-    const dropped = [...this.#held()].filter((mark) => this.#listed?.has(mark) === false);
-    return this.#init.relay.tell(new Set([...dropped, ...this.#removed]));
+    const { relay } = this.#init;
+    const listed = this.#listed;
+    // Until the first list, the withdrawals from before the start still apply.
+    const dropped = listed === undefined ? relay.ownMarks() : this.#held().difference(listed);
+    return relay.tell(new Set([...dropped, ...this.#removed]));
   }
 
   #held(): ReadonlySet<string> {

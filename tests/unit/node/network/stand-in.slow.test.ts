@@ -371,6 +371,20 @@ describe('a member that was down', () => {
     ['nothing has changed', () => north.standInFeed.check(), false],
     ['it was removed just before the failure', () => north.standInFeed.withdraw([WRAP.box]), true],
     [
+      'it was removed before the first list after a restart',
+      () => (startNorth('east'), north.standInFeed.withdraw([WRAP.box])),
+      true,
+    ],
+    [
+      'it was removed before a restart, and another one after it',
+      async () => {
+        await north.standInFeed.withdraw([WRAP.box]);
+        startNorth('east');
+        await north.standInFeed.withdraw([Uint8Array.of(1)]);
+      },
+      true,
+    ],
+    [
       'it left the list after a restart',
       () => (startNorth('east', { guests: [] }), north.standInFeed.check()),
       true,
