@@ -68,15 +68,8 @@ export class StaffRelay {
 
   /** Gives this institution's withdrawals to every member in reach that lacks them. */
   async tell(marks: ReadonlySet<string>): Promise<void> {
-    const withdrawn = packMarks(marks).subarray(-MARKS_BYTES_MAX);
-    this.#keep(this.#init.self, withdrawn);
-    await Promise.all(
-      this.#inReach().map(async (member) => {
-        const told = this.#told.get(toHex(member));
-        if (told !== undefined && equalBytes(told, withdrawn)) return;
-        if (await this.#request(member, { withdrawn })) this.#told.set(toHex(member), withdrawn);
-      }),
-    );
+    this.#keep(this.#init.self, packMarks(marks).subarray(-MARKS_BYTES_MAX));
+    await Promise.all(this.#inReach().map((member) => this.#update(member)));
   }
 
   /** The marks of the last `tell`, which outlast a restart. */
@@ -97,6 +90,17 @@ export class StaffRelay {
       secondFactor: stated.length === 0 ? undefined : stated.includes(true),
       isWithdrawn: (box) => marks.has(markOf(box)),
     };
+  }
+
+  /** Repeats until the member has confirmed the latest marks, because an older request may overtake a newer one. */
+  async #update(member: Uint8Array): Promise<void> {
+    const { withdrawn = new Uint8Array() } = this.#known(this.#init.self);
+    const told = this.#told.get(toHex(member));
+    if (told !== undefined && equalBytes(told, withdrawn)) return;
+    if (await this.#request(member, { withdrawn })) {
+      this.#told.set(toHex(member), withdrawn);
+      await this.#update(member);
+    } else this.#told.delete(toHex(member));
   }
 
   #inReach(): Uint8Array[] {

@@ -51,7 +51,8 @@ export class Withdrawals {
     const { relay } = this.#init;
     const listed = this.#listed;
     // Until the first list, the withdrawals from before the start still apply.
-    const dropped = listed === undefined ? relay.ownMarks() : this.#held().difference(listed);
+    const dropped =
+      listed === undefined ? relay.ownMarks() : [...this.#held()].filter((mark) => !listed.has(mark));
     return relay.tell(new Set([...dropped, ...this.#removed]));
   }
 

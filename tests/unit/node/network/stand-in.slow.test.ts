@@ -1,4 +1,5 @@
-import { beforeEach, describe, expect, it } from 'vitest';
+import { setImmediate } from 'node:timers/promises';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { MINUTE_MS } from '#base';
 import { quorum } from '#consensus';
 import { encode, sha256, toHex, utf8 } from '#crypto';
@@ -394,6 +395,18 @@ describe('a member that was down', () => {
     swapOutages();
     const news = await newsAtEast();
     expect([news.secondFactor, news.isWithdrawn(WRAP.box)]).toEqual([false, isWithdrawn]);
+  });
+
+  it('learns of the later of two removals, although the first request was slow', async () => {
+    const request = members.request.bind(members);
+    const slow = vi.spyOn(members, 'request').mockImplementationOnce(async (...call) => {
+      await setImmediate();
+      return await request(...call);
+    });
+    await Promise.all([Uint8Array.of(1), WRAP.box].map((box) => north.standInFeed.withdraw([box])));
+    slow.mockRestore();
+    swapOutages();
+    expect((await newsAtEast()).isWithdrawn(WRAP.box)).toBe(true);
   });
 
   it('learns of a second factor from the others', async () => {
