@@ -90,6 +90,28 @@ it('never holds up a registration, finishes its check later, and keeps a late ma
   expect(s.network.identity.asked).toHaveLength(asked);
 });
 
+it.each([
+  ['Ida', 0],
+  ['Jon', 1],
+])(
+  'finds only the survivor of %s’s two records, and a duplicate whose survivor has another name',
+  async (given, kept) => {
+    const { doctor, admin } = s.north;
+    const close = async (duplicate: Uint8Array, survivor: Uint8Array): Promise<void> => {
+      await doctor.cards.close(duplicate, { reason: 'duplicate', survivor });
+      const [act] = await admin.teams.pending(admin.nodeId);
+      await admin.teams.approve(act!);
+    };
+    const both = [(await enrol(born(given))).patient, (await enrol(born(given))).patient];
+    await close(both[1 - kept]!, both[kept]!);
+    expect(await found(born(given))).toEqual(hex([both[kept]!]));
+
+    const { patient: misspelt } = await enrol(born(given, 'Lynde'));
+    await close(misspelt, both[kept]!);
+    expect(await found(born(given, 'Lynde'))).toEqual(hex([misspelt]));
+  },
+);
+
 it('puts her name on the team’s list although its key was due', async () => {
   const { doctor, team, admin } = s.west;
   const leaver = await registerAndApprove(s.network, 'leaver', 'doctor', 3);
