@@ -105,6 +105,9 @@ it.each([
     const both = [(await enrol(born(given))).patient, (await enrol(born(given))).patient];
     await close(both[1 - kept]!, both[kept]!);
     expect(await found(born(given))).toEqual(hex([both[kept]!]));
+    const auditor = await registerAndApprove(s.network, `auditor of ${given}`, 'auditor');
+    const { matches } = await auditor.identities.find(identityOf(born(given)));
+    expect(hex(matches.map(({ person }) => person))).toEqual(hex(both));
 
     const { patient: misspelt } = await enrol(born(given, 'Lynde'));
     await close(misspelt, both[kept]!);
