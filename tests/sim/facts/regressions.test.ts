@@ -18,7 +18,6 @@ const STORIES = {
     'new weight 70 2h by nightly-import code:none value:text-with-unit',
     // An unknown test that was filed as a procedure had no mark, although nothing had judged its value.
     'new spinal-glucose 0.8 14h by fhir-message value:approximate category:procedure',
-    'new urine-potassium 150 3h by fhir-create range:none category:procedure specimen:named',
     // A flagged blood pressure without a category said that it was not checked.
     'new pressure 162/98 2h by fhir-create coding:oid category:none flag:usual',
     // The table of results had a test twice if its sender gave it no standard category.
@@ -46,6 +45,8 @@ const STORIES = {
     'new urine-potassium 61 3h by hl7 specimen:obr-text; new alt 70 3h by hl7 range-text:components',
   ],
   marijke: [
+    // A specimen's number without a range had no mark if it was filed as a procedure.
+    'new urine-potassium 150 3h by fhir-create range:none category:procedure specimen:named',
     // The simulator searched for the words of a name one by one, which no page does.
     'new crp 300 50h by sdk name:3 panel:contained',
     // The last note was an older one if the newest came from another system.
