@@ -299,7 +299,11 @@ it('still knows the latest writes to a chart after a restart', async () => {
     ['changed', 3],
   ] as const)
     await first.put(lab(reference, n, { id }));
-  await first.get(search);
+  // `on` also sees the indexing of other patients and by other servers, so none may be left.
+  for (const one of [first, server]) {
+    await one.get(search);
+    await one.repository.account.settle();
+  }
   await first.router.close();
   const second = await start();
   const [found, isWhole] = await on('part', () => second.get(search));
