@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
 import * as z from 'zod/mini';
 import { parseJsonFile } from '#base';
 import { fromHex, toHex } from '#crypto';
@@ -21,6 +22,8 @@ import { pagesManifest } from '../installed-paths.ts';
 const MANIFEST_BYTES_MAX = 1024 * 1024;
 const FILE_BYTES_MAX = 8 * 1024 * 1024;
 const FILE_TIMEOUT_MS = 20_000;
+const RETRIES_MAX = 3;
+const RETRY_AFTER_MS_MAX = 10_000;
 
 const sha256Hex = z.string().check(z.regex(/^[0-9a-f]{64}$/));
 const manifestSchema = z.strictObject({
@@ -61,11 +64,18 @@ type FileResponse =
   | { kind: 'no-answer'; status?: number };
 
 /** Requests a file as a browser does. */
-async function fetchFile(url: string, signal: AbortSignal): Promise<FileResponse> {
+async function fetchFile(url: string, signal: AbortSignal, retries = RETRIES_MAX): Promise<FileResponse> {
   try {
     const limits = AbortSignal.any([signal, AbortSignal.timeout(FILE_TIMEOUT_MS)]);
     const response = await fetch(url, { redirect: 'manual', signal: limits });
     const { status } = response;
+    // A release has hundreds of files, so a few runs from one address reach the node's rate limit.
+    const waitMs = 1000 * Number(response.headers.get('retry-after') ?? Number.NaN);
+    if (status === 429 && retries > 0 && waitMs <= RETRY_AFTER_MS_MAX) {
+      await response.body?.cancel();
+      await setTimeout(waitMs, undefined, { signal });
+      return await fetchFile(url, signal, retries - 1);
+    }
     // A refusal or a failure, of the node or of its proxy, says nothing about the file.
     if (status >= 400 && status !== 404 && status !== 410) return { kind: 'no-answer', status };
     if (!response.ok) return { kind: 'absent' };

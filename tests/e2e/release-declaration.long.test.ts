@@ -86,8 +86,8 @@ describe("an institution's declared release", () => {
 
   it('verification passes once the served release is declared', async () => {
     expect((await dashboard('declare')).code).toBe(0);
-    const { code, out } = await dashboard('verify');
-    expect(out).toContain(`declared  ${hash()}, the same`);
+    const { code, out, err } = await dashboard('verify');
+    expect(out, err).toContain(`declared  ${hash()}, the same`);
     expect(code).toBe(0);
   });
 });

@@ -9,9 +9,17 @@ import { createBuildManifest } from '../../../dashboard/build-manifest.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { phr } from './run-phr.ts';
 
-/** Verifies a release of one page at a server that answers with this status. */
-async function verify(status: number, words: string[] = [], signal = new AbortController().signal) {
-  const server = createServer((_, response) => void response.writeHead(status).end('page'));
+/** Verifies a release of one page at a server that answers with this status, after `limited` requests to wait. */
+async function verify(
+  status: number,
+  words: string[] = [],
+  signal = new AbortController().signal,
+  limited = 0,
+) {
+  const server = createServer((_, response) => {
+    if (limited-- > 0) response.writeHead(429, { 'retry-after': '0' }).end();
+    else response.writeHead(status).end('page');
+  });
   onTestFinished(() => server.close().closeAllConnections());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const manifest = join(scratchDirectory(), 'manifest.json');
@@ -38,6 +46,13 @@ it.each([
 ])('phr dashboard verify explains the status %i, and claims no difference', async (status, text) => {
   const { out, err } = await verify(status);
   expect([out, err.replaceAll(/\s+/g, ' ')]).toEqual(['', expect.stringContaining(text)]);
+});
+
+it.each([
+  [3, 0],
+  [4, 4],
+])('phr dashboard verify is asked to wait %i times, and exits with %i', async (limited, code) => {
+  expect(await verify(200, [], undefined, limited)).toMatchObject({ code });
 });
 
 it('phr dashboard verify reports an interruption', async () => {
