@@ -26,7 +26,7 @@ import type { ConsensusDriver, ConsensusPorts, DriverStatus, HeadFreshness, Open
 import { buildProposal, validateProposal } from './proposals.ts';
 import { ValidatorIndex } from './validator-index.ts';
 import { BlockGossip, type GossipedBlock } from './block-gossip.ts';
-import { verifyCertifiedBlock, type CertifiedBlock } from './block-server.ts';
+import { ANSWER_INTERVAL_MS, verifyCertifiedBlock, type CertifiedBlock } from './block-server.ts';
 import { encodeCertified, type CertifiedBytes } from './messages.ts';
 import type { GossipVerdict } from '../network/network.ts';
 import { ForkDetector, type Fork } from '../evidence/fork-detector.ts';
@@ -523,6 +523,10 @@ class Driver implements ConsensusDriver {
    */
   #askAboutFork(peer: number): void {
     const at = this.#forks.ask(peer, this.#ports.application.head().height);
-    if (at !== undefined && at > 0) this.#peers?.send(peer, { kind: 'sync', from: at });
+    if (at === undefined || at === 0) return;
+    // The peer has only just answered, and on a fast line would ignore a request that is sent at once.
+    const ask = (): void => this.#peers?.send(peer, { kind: 'sync', from: at });
+    this.#timers.get(`fork/${peer}`)?.();
+    this.#timers.set(`fork/${peer}`, this.#ports.clock.setTimeout(ask, 2 * ANSWER_INTERVAL_MS));
   }
 }

@@ -138,6 +138,8 @@ describe('disaster recovery', () => {
     const others = NODE_NAMES.slice(0, 3);
     await disaster.restart(await disaster.loseDisks(others, others), others);
     expect(await writeAndCount()).toMatchObject({ undone: 10 });
+    // The new chain outgrows West's, so that no announced head is one that West can compare with its own.
+    for (let i = 0; i < 12; i++) await writer.write(1);
 
     await start('west');
     await expect

@@ -267,7 +267,7 @@ describe('after more disks are lost than the network tolerates', () => {
     },
   );
 
-  test.each([1, 8])(
+  test.each([1, 8, 40, 41, 42, 43])(
     'a member that was offline with newer blocks halts, and can rejoin (%i blocks later)',
     async (later) => {
       const site = new Site(4, 500 + later);
