@@ -298,7 +298,7 @@ export const FHIR: Spellings<FhirDraft> = {
     kinds: ['report'],
     when: sendsSeveral,
     apply: (draft, wording) => {
-      const { status, code, effectiveDateTime, issued } = draft.main;
+      const { status, code, effectiveDateTime, effectivePeriod, issued } = draft.main;
       const id = idOf(wording, 3);
       const category = [coded(`${HL7}observation-category`, 'imaging')];
       draft.others.push({
@@ -309,6 +309,7 @@ export const FHIR: Spellings<FhirDraft> = {
         code,
         subject: SUBJECT,
         effectiveDateTime,
+        effectivePeriod,
         issued,
         valueString: wording.value,
         interpretation: interpretation(wording),
