@@ -53,6 +53,9 @@ const isEnded = (segment: Segment): boolean =>
   (/^D(?:ELETED?)?$/i.test(segment.at(6)) ||
     /^(?:[IE]$|inactive|resolved|deleted|erroneous)/i.test(segment.at(17)));
 
+const isAddition = (segment: Segment): boolean =>
+  segment.name === 'IAM' && /^A(?:DD(?:ED)?)?$/i.test(segment.at(6));
+
 const statusConcept = (kind: 'clinical' | 'verification', code: string): JsonObject => ({
   coding: [{ system: `${TERMINOLOGY}/allergyintolerance-${kind}`, code }],
 });
@@ -88,8 +91,9 @@ export function readAllergies(segments: readonly Segment[], facility: string): R
           type: iam?.at(9) === 'IN' ? 'intolerance' : undefined,
           clinicalStatus: standing.length === 0 ? statusConcept('clinical', 'inactive') : undefined,
           verificationStatus: isDoubted ? statusConcept('verification', 'unconfirmed') : undefined,
-          // These three only decide what happens to earlier statements, and are not stored.
+          // These four only decide what happens to earlier statements, and are not stored.
           numbers: all.filter(({ name }) => name === 'IAM').map((one) => ({ value: one.at(7) })),
+          isAdded: (standing.length === all.length && all.some(isAddition)) || undefined,
           isAllergy: iam?.at(9) === 'AL' || undefined,
           isConfirmed: iam?.at(17) === 'C' || undefined,
           note: [...new Set(comments)].map((text) => ({ text })),
@@ -145,7 +149,7 @@ function hasOtherEntry(
     const number = iam.at(7);
     if (isStanding.has(number)) isStanding.set(number, !isEnded(iam));
     else if (isEnded(iam)) isStanding.clear();
-    else if (number !== '' && iam.at(6) === 'A') isStanding.set(number, true);
+    else if (number !== '' && isAddition(iam)) isStanding.set(number, true);
   }
   if (isRemoval && !numbers.some((number) => isStanding.has(number))) return false;
   return [...isStanding].some(([number, stands]) => stands && !numbers.includes(number));
@@ -197,7 +201,7 @@ function reactionOf(al1: Segment): JsonObject {
 export function applyAllergy(
   draft: ChartDraft,
   key: string,
-  { note: comments, numbers, isAllergy, isConfirmed, ...elements }: JsonObject,
+  { note: comments, numbers, isAdded, isAllergy, isConfirmed, ...elements }: JsonObject,
   recorded: string,
 ): void {
   const id = draft.idOf('AllergyIntolerance', key);
@@ -223,7 +227,10 @@ export function applyAllergy(
     return;
   }
   const own = objectsOf(numbers).map(({ value }) => String(value));
-  const isPartial = stored !== undefined && hasOtherEntry(draft, key, own, isRemoval);
+  const isPartial =
+    stored !== undefined &&
+    ((isAdded === true && before !== ENDED && mayBeFurtherEntry(stored, elements)) ||
+      hasOtherEntry(draft, key, own, isRemoval));
   if (isPartial && isRemoval) return;
   const versionOf = (base: JsonObject | undefined): Resource => ({
     resourceType: 'AllergyIntolerance',
@@ -251,15 +258,34 @@ export function applyAllergy(
 
 const hasSigns = ({ manifestation }: JsonObject): boolean => !isEqual(manifestation, [UNKNOWN_REACTION]);
 
+/** Whether the first reaction says all that the second says. */
+const covers = (whole: JsonObject, part: JsonObject): boolean =>
+  Object.keys(part).every((name) =>
+    name === 'manifestation'
+      ? !hasSigns(part) ||
+        objectsOf(part[name]).every((sign) => objectsOf(whole[name]).some((one) => isEqual(one, sign)))
+      : isEqual(whole[name], part[name]),
+  );
+
+const uncovered = (stored: JsonObject[], sent: JsonObject[]): JsonObject[] =>
+  stored.filter((known) => !sent.some((one) => covers(one, known)));
+
+/** Whether an addition lacks both the stored entry's number and one of its reactions. */
+const mayBeFurtherEntry = (stored: Resource, { identifier, reaction }: JsonObject): boolean =>
+  (identifier === undefined || !isEqual(identifier, stored['identifier'])) &&
+  uncovered(objectsOf(stored['reaction']), objectsOf(reaction)).length > 0;
+
 /** Only signs replace the stored signs, and only a grade replaces their grade. */
 function mergeReactions(stored: JsonObject[], sent: JsonObject[], isPartial: boolean): JsonObject[] {
   if (sent.length === 0) return stored;
-  const covers = (whole: JsonObject, part: JsonObject): boolean =>
-    Object.keys(part).every(
-      (name) => isEqual(whole[name], part[name]) || (name === 'manifestation' && !hasSigns(part)),
-    );
-  const kept = sent.some(hasSigns) && !isPartial ? [] : stored.filter(hasSigns);
-  return [...new Set([...kept, ...sent.map((one) => stored.find((known) => covers(known, one)) ?? one)])];
+  if (isPartial) {
+    const added = uncovered(sent, stored);
+    return [...uncovered(stored, added), ...added];
+  }
+  const isSame = (known: JsonObject, one: JsonObject): boolean =>
+    covers(known, one) && (!hasSigns(one) || isEqual(known['manifestation'], one['manifestation']));
+  const kept = sent.some(hasSigns) ? [] : stored.filter(hasSigns);
+  return [...new Set([...kept, ...sent.map((one) => stored.find((known) => isSame(known, one)) ?? one)])];
 }
 
 const secondId = ({ id }: Resource): string => derivedId(id, 'beside');

@@ -125,6 +125,16 @@ export const EXCEPTIONS: Readonly<Record<string, Exception>> = {
     reason:
       'An eGFR in "mL/min" and one in "mL/min/1.73 m²" stand in separate rows and plots, each with its date. The first may be an absolute rate, so joining them would be a guess.',
   },
+  'lesser-reaction': {
+    faults: ['missing'],
+    places: ['banner', 'ward-list'],
+    when: ({ topic, severity }, { fact }, model) =>
+      severity === undefined &&
+      fact.first.spellings.includes('segment:al1-with-diagnosis') &&
+      model.current.some((other) => other !== fact && other.topic === topic),
+    reason:
+      "The banner and the ward's list show an allergy's worst reaction, and leave out further ones that are graded mild or moderate.",
+  },
   'archived-report': {
     faults: ['outdated'],
     places: ['archive'],

@@ -138,6 +138,8 @@ const MOVES = [
   'new glucose 4.6 50h by hl7; correct glucose 2.1 by hl7',
   // The banner lacked a reaction that had no grade, beside a severe one.
   'new latex.2 #1 50h by hl7; new latex #2 50h by hl7 severity:severe',
+  // An added reaction replaced the one that AL1 had listed.
+  'new peanut #2 50h by hl7 segment:al1-with-diagnosis; new peanut.2 #1 50h by hl7',
   // `$lastn` took a weight of 64.0 for a result without a value, and returned the older one too.
   'new weight.2 70 by nightly-pull unit:second; new weight 64 by nightly-pull',
 ];

@@ -422,6 +422,57 @@ describe('an allergy update', () => {
     expect(filed(iam(1, { 7: '2' }), iam(2, { 6: 'D', 7: '1' })).timeline[0]).toMatch(/^Inactive/);
   });
 
+  const listed = (time: number, signs: string): string =>
+    adt(time, 'A08', pid(), `AL1|1|DA|PEN^Penicillin||${signs}`);
+
+  it.each([
+    ['a listed allergy', listed(1, 'Shock'), { 7: '2' }],
+    ['a listed allergy, without a number', listed(1, 'Shock'), {}],
+    ['an entry without a number', iam(1, { 5: 'Shock' }), { 7: '2' }],
+    ['a numbered entry, without a number', iam(1, { 5: 'Shock', 7: '1' }), {}],
+  ])('adds its reaction to %s', (_name, earlier, number) => {
+    expect(allergies(filed(earlier, iam(2, { 5: 'Rash', ...number })))).toMatch(/Shock.*Rash/);
+    expect(allergies(filed(earlier, iam(2, { 5: 'Shock', ...number })))).not.toMatch(/Shock.*Shock/);
+  });
+
+  it.each([
+    ['an update', [iam(2, { 5: 'Rash', 6: 'U', 7: '1' })]],
+    ['an addition under the same number', [iam(2, { 5: 'Rash', 7: '1' })]],
+    ['an addition after a removal', [iam(2, { 6: 'D', 7: '1' }), iam(3, { 5: 'Rash', 7: '2' })]],
+    ['a later list', [listed(2, 'Rash')]],
+  ])('has its reaction replaced by %s', (_name, later) => {
+    const shown = allergies(filed(iam(1, { 5: 'Shock', 7: '1' }), ...later));
+    expect([shown.includes('Rash'), shown.includes('Shock')]).toEqual([true, false]);
+  });
+
+  it.each(['a', 'ADD', 'A^Add^HL70323'])(
+    'keeps a reaction and its certainty after the addition %s',
+    (action) => {
+      const chart = filed(listed(1, 'Shock'), iam(2, { 5: 'Nausea', 6: action, 9: 'IN', 17: 'U' }));
+      expect(chart.timeline.join('\n')).toMatch(/^Allergy(?!.*unconfirmed).*Shock.*Nausea/m);
+    },
+  );
+
+  it('keeps a grade without signs beside an added reaction', () => {
+    const chart = filed(
+      adt(1, 'A08', pid(), 'AL1|1|DA|PEN^Penicillin|life-threatening'),
+      iam(2, { 4: 'MI', 5: 'Rash' }),
+    );
+    expect(allergies(chart)).toContain('life-threatening');
+  });
+
+  it.each<Fields>([{ 4: 'SV', 5: 'Rash' }, { 5: 'Rash~Hives' }])(
+    'names a sign once after the addition %j',
+    (more) => {
+      const [allergy] = filed(listed(1, 'Rash'), iam(2, more)).ofType('AllergyIntolerance');
+      expect(JSON.stringify(allergy?.['reaction']).match(/Rash/g)).toHaveLength(1);
+    },
+  );
+
+  it('drops a sign that a later list leaves out', () => {
+    expect(allergies(filed(listed(1, 'Rash~Hives'), listed(2, 'Rash')))).not.toContain('Hives');
+  });
+
   it('is not weakened by a further numbered entry', () => {
     const chart = filed(iam(1, { 5: 'Shock', 7: '1' }), iam(2, { 5: 'Nausea', 7: '2', 9: 'IN', 17: 'U' }));
     expect(chart.timeline[0]).toMatch(/^Allergy(?!.*unconfirmed).*Shock/);
