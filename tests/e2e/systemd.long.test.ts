@@ -105,6 +105,17 @@ async function serverBackupsAreLate(isLate: boolean): Promise<void> {
     );
 }
 
+/** A server copies its database between its first two updates, and tries again only an hour after a failure. */
+async function serverDatabasesAreCopied(): Promise<void> {
+  for (let update = 0; update < 2; update++) {
+    const since = Date.now() / 1000;
+    for (const kind of SERVERS)
+      await eventually(
+        `curl -sfm 5 127.0.0.1:${MONITOR_PORTS[kind]}/metrics | awk '/^phr_backup_job_time_seconds/ && $2 > ${since}' | grep .`,
+      );
+  }
+}
+
 /** Waits for an update of the node's backup and of each server's. */
 async function backupsAdvance(disk: string): Promise<void> {
   await north.asRoot('touch /run/since');
@@ -283,6 +294,7 @@ function survivesFaultsOf(disk: string, { isHidden }: { isHidden: boolean }): vo
     await SystemdMachine.connect(north, east);
     await servicesAnswer();
     await nodeCannotReach();
+    await serverDatabasesAreCopied();
     await north.asRoot(mountAgain);
     await nodeCannotReach();
     await backupsAdvance(disk);
