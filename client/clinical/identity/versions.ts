@@ -67,7 +67,8 @@ export function findVersions(all: readonly Resource[]): Versions {
     const arrival =
       arrivalOf(newer, older) ?? (followsEdited(older, newer) ? arrivalOf(older, newer) : undefined);
     if (arrival) arrivals.push(arrival);
-    else if (!(settles(newer, older) && isLocalEdit(older))) superseded.set(older, newer);
+    else if (!(settles(newer, older) && isLocalEdit(older)) && !isEditBeside(older, newer))
+      superseded.set(older, newer);
   };
   const groups = [...Map.groupBy(all, versionKeyOf)].flatMap(([key, namesakes]) =>
     key === undefined || namesakes.length === 1 ? [] : [[...new Set(namesakes)].toSorted(byVersion)],
@@ -173,6 +174,18 @@ const settles = (struck: Resource, other: Resource): boolean =>
   !isEnteredInError(other) &&
   isLocalEdit(struck) &&
   (authorshipOf(struck)?.timeMs ?? 0) >= (authorshipOf(other)?.timeMs ?? 0);
+
+/**
+ * Whether an entry was edited while a namesake stood beside it. The edit may make the two look alike, which is no
+ * evidence that the namesake replaces it.
+ */
+function isEditBeside(edited: Resource, namesake: Resource): boolean {
+  const [edit, other] = [authorshipOf(edited), authorshipOf(namesake)];
+  if (edit?.previous === undefined || edit.isImported || other === undefined) return false;
+  return (
+    other.timeMs < edit.timeMs && !isSameServer(edited, namesake) && !isGloballyUnique(sourceIdOf(edited))
+  );
+}
 
 /** Whether a source's version is newer than the one that was edited. It may still be dated before the edit. */
 export function followsEdited(version: Resource, edited: Resource): boolean {

@@ -267,6 +267,18 @@ it('opens only what a search finds, and what a write refers to', async () => {
   await openedBy(() => server.call('DELETE', 'Observation/long'));
 });
 
+it('shows a correction that makes a result look like a namesake with a higher version', async () => {
+  const { id: patient, reference } = await hospital.admit('Namesake');
+  const chart = hospital.consultant.chart({ patient });
+  for (const n of [1, 11]) await chart.import(exportFile('Namesake', n, 1));
+  const served = async () => responseResources(await server.get(`Observation?patient=${reference}`));
+  const id = (await served()).find(({ valueString }) => valueString === 'Value 1')?.id;
+  expect(await server.put(lab(reference, 11, { id, valueString: 'New' }))).toMatchObject({ status: 200 });
+  const { entries } = await chart.search({ categories: ['laboratory'] });
+  for (const all of [await served(), entries.map(({ resource }) => resource)])
+    expect(new Set(all.map(({ valueString }) => valueString))).toEqual(new Set(['New', 'Value 11']));
+});
+
 it("finds a patient's correction by the status with which it is served", async () => {
   const { consultant, ward } = hospital;
   const maria = await hospital.join('maria', 'patient', 0);
