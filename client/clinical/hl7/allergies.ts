@@ -210,7 +210,9 @@ export function applyAllergy(
     draft.get(`AllergyIntolerance/${id}`) ?? (isRemoval ? findByNumber(draft, elements) : undefined);
   const stored = first && sendersEntry(draft, first);
   const edit = stored && draft.editOf(keyOf(stored));
-  const sent = { url: SENT_URL, valueString: isRemoval ? ENDED : derivedId(elements) };
+  const digest = isRemoval ? ENDED : derivedId(elements);
+  // A list that equals the last addition is no repeat, because it drops the other reactions.
+  const addedDigest = isAdded === true ? derivedId(digest, 'added') : digest;
   // A clinician's program may have dropped the extension.
   const before = [...(edit?.earlier ?? []), stored]
     .flatMap((version) => objectsOf(version?.['extension']))
@@ -220,7 +222,7 @@ export function applyAllergy(
     isConfirmed === true && at(stored, 'verificationStatus', 'coding', 'code') === 'unconfirmed';
   const isNews =
     isRemoval || before === ENDED || elements['reaction'] !== undefined || endsIntolerance || endsDoubt;
-  const isRepeat = before === sent.valueString && !(endsIntolerance && edit === undefined);
+  const isRepeat = (before === digest || before === addedDigest) && !(endsIntolerance && edit === undefined);
   if (stored !== undefined && (isRepeat || !isNews)) {
     const note = withNotes(stored['note'], comments);
     if (note.length > objectsOf(stored['note']).length) draft.put({ ...stored, note });
@@ -229,9 +231,10 @@ export function applyAllergy(
   const own = objectsOf(numbers).map(({ value }) => String(value));
   const isPartial =
     stored !== undefined &&
-    ((isAdded === true && before !== ENDED && mayBeFurtherEntry(stored, elements)) ||
+    ((isAdded === true && before !== ENDED && !hasNumberAmong(stored, numbers)) ||
       hasOtherEntry(draft, key, own, isRemoval));
   if (isPartial && isRemoval) return;
+  const sent = { url: SENT_URL, valueString: isPartial ? addedDigest : digest };
   const versionOf = (base: JsonObject | undefined): Resource => ({
     resourceType: 'AllergyIntolerance',
     id,
@@ -242,9 +245,7 @@ export function applyAllergy(
     verificationStatus: undefined,
     ...(endsIntolerance && { type: undefined }),
     ...elements,
-    // An intolerance or a doubt in one entry does not weaken the sender's other entry.
-    ...(isPartial && base?.['type'] !== 'intolerance' && { type: base?.['type'] }),
-    ...(isPartial && base?.['verificationStatus'] === undefined && { verificationStatus: undefined }),
+    ...(isPartial && base === stored && strengthsOf(stored)),
     reaction: mergeReactions(objectsOf(base?.['reaction']), objectsOf(elements['reaction']), isPartial),
     note: withNotes(base?.['note'], comments),
     extension: [...objectsOf(base?.['extension']).filter(({ url }) => url !== SENT_URL), sent],
@@ -255,6 +256,31 @@ export function applyAllergy(
   const undoes = edit !== undefined && judgeArrival(judged, edit) !== 'replaces';
   draft.put(undoes ? versionOf({ id: secondId(next), meta: labelsOf(next) }) : next);
 }
+
+/** Adds the reactions of a message that arrives late, if the newer ones have only added further entries. */
+export function applyLateAllergy(
+  draft: ChartDraft,
+  key: string,
+  late: JsonObject,
+  newer: readonly Resource[],
+): void {
+  const stored = draft.get(`AllergyIntolerance/${draft.idOf('AllergyIntolerance', key)}`);
+  if (stored === undefined || late['clinicalStatus'] !== undefined || draft.editOf(keyOf(stored))) return;
+  const [known, sent] = [objectsOf(stored['reaction']), objectsOf(late['reaction'])];
+  const addsAtMost = (original: Resource): boolean =>
+    readStored(original, (segments, facility) => objectsOf(readAllergies(segments, facility)[key])).every(
+      ({ isAdded, numbers }) => isAdded === true && !hasNumberAmong(late, numbers),
+    );
+  if (uncovered(sent, known).length === 0 || !newer.every(addsAtMost)) return;
+  const criticality = late['criticality'] ?? stored['criticality'];
+  draft.put({ ...stored, ...strengthsOf(late), criticality, reaction: mergeReactions(known, sent, true) });
+}
+
+/** An intolerance or a doubt in one entry does not weaken the sender's other entry. */
+const strengthsOf = ({ type, verificationStatus }: JsonObject): JsonObject => ({
+  ...(type !== 'intolerance' && { type }),
+  ...(verificationStatus === undefined && { verificationStatus }),
+});
 
 const hasSigns = ({ manifestation }: JsonObject): boolean => !isEqual(manifestation, [UNKNOWN_REACTION]);
 
@@ -270,10 +296,8 @@ const covers = (whole: JsonObject, part: JsonObject): boolean =>
 const uncovered = (stored: JsonObject[], sent: JsonObject[]): JsonObject[] =>
   stored.filter((known) => !sent.some((one) => covers(one, known)));
 
-/** Whether an addition lacks both the stored entry's number and one of its reactions. */
-const mayBeFurtherEntry = (stored: Resource, { identifier, reaction }: JsonObject): boolean =>
-  (identifier === undefined || !isEqual(identifier, stored['identifier'])) &&
-  uncovered(objectsOf(stored['reaction']), objectsOf(reaction)).length > 0;
+const hasNumberAmong = (entry: JsonObject, numbers: unknown): boolean =>
+  objectsOf(numbers).some(({ value }) => value === at(entry, 'identifier', 'value'));
 
 /** Only signs replace the stored signs, and only a grade replaces their grade. */
 function mergeReactions(stored: JsonObject[], sent: JsonObject[], isPartial: boolean): JsonObject[] {

@@ -3,7 +3,7 @@
  * elements that its message set, so a late message changes only elements that no newer message has set.
  */
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
-import { allergyKeysOf, applyAllergy } from './allergies.ts';
+import { allergyKeysOf, applyAllergy, applyLateAllergy } from './allergies.ts';
 import { Hl7Conflict, isEqual, type ChartDraft } from './chart-draft.ts';
 import { TERMINOLOGY } from './datatypes.ts';
 import type { PatientMessage } from './message.ts';
@@ -47,6 +47,7 @@ export function applyAdt(
     removed.length === 0 ? [] : newer.flatMap(allergyKeysOf).filter((key) => removed.includes(key));
   for (const [key, elements] of Object.entries(allergies))
     if (key in current && !relisted.includes(key)) applyAllergy(draft, key, elements, recorded);
+    else applyLateAllergy(draft, key, elements, newer);
   // An allergy listed without a reaction must not stop a late message from adding one.
   const detailed = Object.fromEntries(
     Object.entries(allergies).filter(([, { reaction, clinicalStatus }]) => reaction ?? clinicalStatus),

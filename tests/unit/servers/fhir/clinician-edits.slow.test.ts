@@ -294,3 +294,20 @@ it("an HL7 allergy that would undo a doctor's change becomes a second entry", as
   await send(`IAM|1|DA|${name}||Hives|D`);
   expect(await stateOf(name)).toEqual(['active Anaphylaxis', 'inactive Hives']);
 });
+
+it('a second entry from HL7 keeps its own type and certainty', async () => {
+  const name = newName();
+  const send = (minutesAgo: number, segment: string): Promise<void> =>
+    hospital.send('ADT^A08', new Date(world.now - minutesAgo * 60_000).toISOString(), segment);
+  await send(30, `AL1|1|DA|${name}||Rash`);
+  await change(name, edit(reaction('Anaphylaxis')));
+  await send(10, `IAM|1|DA|${name}||Nausea|A|||IN||||||||U`);
+  const own = (await entriesOf(name)).map(({ resource }) => resource);
+  expect(own.filter(({ type }) => type === 'intolerance')).toMatchObject([
+    {
+      reaction: [{ manifestation: [{ text: 'Nausea' }] }],
+      verificationStatus: { coding: [{ code: 'unconfirmed' }] },
+    },
+  ]);
+  expect(await stateOf(name)).toEqual(['active Anaphylaxis', 'active Nausea']);
+});

@@ -469,6 +469,49 @@ describe('an allergy update', () => {
     },
   );
 
+  it.each([listed(3, 'Rash'), iam(3, { 5: 'Rash', 6: 'U' })])(
+    'drops a reaction after a list or an update that equals the last addition: %#',
+    (later) => {
+      const chart = filed(listed(1, 'Shock'), iam(2, { 2: 'DA', 5: 'Rash' }));
+      const kept = chart.ofType('AllergyIntolerance');
+      expect(chart.file([iam(2.5, { 2: 'DA', 5: 'Rash' })]).ofType('AllergyIntolerance')).toEqual(kept);
+      expect(allergies(chart.file([later]))).not.toContain('Shock');
+    },
+  );
+
+  it('applies an update that follows an addition in one message', () => {
+    const both = message(iam(2, { 5: 'Rash', 7: '2' }), 'IAM|2||PEN^Penicillin||Hives|U|1');
+    const shown = allergies(filed(iam(1, { 5: 'Shock', 7: '1' }), both));
+    expect(['Shock', 'Rash', 'Hives'].filter((sign) => shown.includes(sign))).toEqual(['Rash', 'Hives']);
+  });
+
+  it.each(['', 'Nausea'])(
+    'does not weaken a listed allergy with the reaction "%s" by an addition',
+    (signs) => {
+      const chart = filed(listed(1, signs), iam(2, { 5: 'Nausea', 7: '2', 9: 'IN', 17: 'U' }));
+      expect(chart.timeline.join('\n')).toMatch(/^Allergy(?!.*unconfirmed).*Nausea/m);
+    },
+  );
+
+  it.each([listed(1, 'Shock'), iam(1, { 5: 'Shock' }), iam(1, { 5: 'Shock', 7: '1' })])(
+    'gains the reaction of an entry that arrives after a further one: %#',
+    (late) => {
+      const chart = filed(iam(2, { 5: 'Nausea', 7: '2', 9: 'IN', 17: 'U' }), late);
+      expect(chart.timeline.join('\n')).toMatch(/^Allergy(?!.*unconfirmed).*Shock.*Nausea/m);
+      expect(chart.file([late]).written).toBe(0);
+    },
+  );
+
+  it.each([
+    listed(2, 'Rash'),
+    iam(2, { 5: 'Rash', 7: '1' }),
+    iam(2, { 5: 'Rash', 6: 'U', 7: '1' }),
+    iam(2, { 6: 'D', 7: '1' }),
+  ])('ignores a late reaction that a newer message has replaced: %#', (newer) => {
+    const chart = filed(newer, iam(3, { 5: 'Hives', 7: '2' }), iam(1, { 5: 'Shock', 7: '1' }));
+    expect(JSON.stringify(chart.ofType('AllergyIntolerance'))).not.toContain('Shock');
+  });
+
   it('drops a sign that a later list leaves out', () => {
     expect(allergies(filed(listed(1, 'Rash~Hives'), listed(2, 'Rash')))).not.toContain('Hives');
   });
