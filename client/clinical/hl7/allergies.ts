@@ -56,6 +56,12 @@ const isEnded = (segment: Segment): boolean =>
 const isAddition = (segment: Segment): boolean =>
   segment.name === 'IAM' && /^A(?:DD(?:ED)?)?$/i.test(segment.at(6));
 
+/** A segment that only confirms its entry, without signs, does not restate it. */
+const numberOf = (iam: Segment): JsonObject =>
+  iam.at(7) === ''
+    ? {}
+    : { value: iam.at(7), isRestated: isAddition(iam) || conceptText(iam.field(5)) !== '' };
+
 const statusConcept = (kind: 'clinical' | 'verification', code: string): JsonObject => ({
   coding: [{ system: `${TERMINOLOGY}/allergyintolerance-${kind}`, code }],
 });
@@ -92,7 +98,7 @@ export function readAllergies(segments: readonly Segment[], facility: string): R
           clinicalStatus: standing.length === 0 ? statusConcept('clinical', 'inactive') : undefined,
           verificationStatus: isDoubted ? statusConcept('verification', 'unconfirmed') : undefined,
           // These four only decide what happens to earlier statements, and are not stored.
-          numbers: all.filter(({ name }) => name === 'IAM').map((one) => ({ value: one.at(7) })),
+          numbers: all.filter(({ name }) => name === 'IAM').map(numberOf),
           isAdded: (standing.length === all.length && all.some(isAddition)) || undefined,
           isAllergy: iam?.at(9) === 'AL' || undefined,
           isConfirmed: iam?.at(17) === 'C' || undefined,
@@ -211,8 +217,7 @@ export function applyAllergy(
   const stored = first && sendersEntry(draft, first);
   const edit = stored && draft.editOf(keyOf(stored));
   const digest = isRemoval ? ENDED : derivedId(elements);
-  // A list that equals the last addition is no repeat, because it drops the other reactions.
-  const addedDigest = isAdded === true ? derivedId(digest, 'added') : digest;
+  const addedDigest = derivedId(digest, 'added');
   // A clinician's program may have dropped the extension.
   const before = [...(edit?.earlier ?? []), stored]
     .flatMap((version) => objectsOf(version?.['extension']))
@@ -222,7 +227,9 @@ export function applyAllergy(
     isConfirmed === true && at(stored, 'verificationStatus', 'coding', 'code') === 'unconfirmed';
   const isNews =
     isRemoval || before === ENDED || elements['reaction'] !== undefined || endsIntolerance || endsDoubt;
-  const isRepeat = (before === digest || before === addedDigest) && !(endsIntolerance && edit === undefined);
+  // A list that equals the last addition drops the other reactions, unless a clinician has changed the entry.
+  const isSame = before === digest || (before === addedDigest && (isAdded === true || edit !== undefined));
+  const isRepeat = isSame && !(endsIntolerance && edit === undefined);
   if (stored !== undefined && (isRepeat || !isNews)) {
     const note = withNotes(stored['note'], comments);
     if (note.length > objectsOf(stored['note']).length) draft.put({ ...stored, note });
@@ -231,10 +238,10 @@ export function applyAllergy(
   const own = objectsOf(numbers).map(({ value }) => String(value));
   const isPartial =
     stored !== undefined &&
-    ((isAdded === true && before !== ENDED && !hasNumberAmong(stored, numbers)) ||
+    ((isAdded === true && before !== ENDED && !isRestatedBy(stored, numbers)) ||
       hasOtherEntry(draft, key, own, isRemoval));
   if (isPartial && isRemoval) return;
-  const sent = { url: SENT_URL, valueString: isPartial ? addedDigest : digest };
+  const sent = { url: SENT_URL, valueString: isPartial && isAdded === true ? addedDigest : digest };
   const versionOf = (base: JsonObject | undefined): Resource => ({
     resourceType: 'AllergyIntolerance',
     id,
@@ -257,7 +264,10 @@ export function applyAllergy(
   draft.put(undoes ? versionOf({ id: secondId(next), meta: labelsOf(next) }) : next);
 }
 
-/** Adds the reactions of a message that arrives late, if the newer ones have only added further entries. */
+/**
+ * Adds the reactions of a message that arrives late, if the newer ones have only added further entries.
+ * @param newer the later messages that state the allergy
+ */
 export function applyLateAllergy(
   draft: ChartDraft,
   key: string,
@@ -265,13 +275,14 @@ export function applyLateAllergy(
   newer: readonly Resource[],
 ): void {
   const stored = draft.get(`AllergyIntolerance/${draft.idOf('AllergyIntolerance', key)}`);
-  if (stored === undefined || late['clinicalStatus'] !== undefined || draft.editOf(keyOf(stored))) return;
+  if (stored === undefined || late['clinicalStatus'] !== undefined) return;
+  if (draft.isImport || draft.editOf(keyOf(stored))) return;
   const [known, sent] = [objectsOf(stored['reaction']), objectsOf(late['reaction'])];
-  const addsAtMost = (original: Resource): boolean =>
-    readStored(original, (segments, facility) => objectsOf(readAllergies(segments, facility)[key])).every(
-      ({ isAdded, numbers }) => isAdded === true && !hasNumberAmong(late, numbers),
+  const onlyAdds = (original: Resource): boolean =>
+    readStored(original, (segments, facility) => objectsOf(readAllergies(segments, facility)[key])).some(
+      ({ isAdded, numbers }) => isAdded === true && !isRestatedBy(late, numbers),
     );
-  if (uncovered(sent, known).length === 0 || !newer.every(addsAtMost)) return;
+  if (uncovered(sent, known).length === 0 || !newer.every(onlyAdds)) return;
   const criticality = late['criticality'] ?? stored['criticality'];
   draft.put({ ...stored, ...strengthsOf(late), criticality, reaction: mergeReactions(known, sent, true) });
 }
@@ -296,8 +307,10 @@ const covers = (whole: JsonObject, part: JsonObject): boolean =>
 const uncovered = (stored: JsonObject[], sent: JsonObject[]): JsonObject[] =>
   stored.filter((known) => !sent.some((one) => covers(one, known)));
 
-const hasNumberAmong = (entry: JsonObject, numbers: unknown): boolean =>
-  objectsOf(numbers).some(({ value }) => value === at(entry, 'identifier', 'value'));
+const isRestatedBy = (entry: JsonObject, numbers: unknown): boolean =>
+  objectsOf(numbers).some(
+    ({ value, isRestated }) => isRestated === true && value === at(entry, 'identifier', 'value'),
+  );
 
 /** Only signs replace the stored signs, and only a grade replaces their grade. */
 function mergeReactions(stored: JsonObject[], sent: JsonObject[], isPartial: boolean): JsonObject[] {

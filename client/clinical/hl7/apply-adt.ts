@@ -29,9 +29,9 @@ export function applyAdt(
   { demographics, visit, visitKey, allergies, recorded }: PatientMessage,
   isConfirmed: boolean,
 ): { extension: JsonObject[]; encounter: string | undefined } {
-  const newer = draft
-    .stored('DocumentReference')
-    .filter(({ date }) => Date.parse(textOf(date) ?? '') > Date.parse(recorded));
+  const originals = draft.stored('DocumentReference');
+  const leadMs = ({ date }: Resource): number => Date.parse(textOf(date) ?? '') - Date.parse(recorded);
+  const newer = originals.filter((one) => leadMs(one) > 0);
   const id = draft.idOf('Encounter', visit?.key ?? visitKey);
   const encounter = (visit ?? draft.get(`Encounter/${id}`)) && `Encounter/${id}`;
   updatePatient(draft, withoutStated(demographics, newer), isConfirmed);
@@ -45,9 +45,13 @@ export function applyAdt(
   const removed = Object.keys(current).filter((key) => allergies[key]?.['clinicalStatus'] !== undefined);
   const relisted =
     removed.length === 0 ? [] : newer.flatMap(allergyKeysOf).filter((key) => removed.includes(key));
-  for (const [key, elements] of Object.entries(allergies))
+  for (const [key, elements] of Object.entries(allergies)) {
+    const states = (one: Resource): boolean => !(key in withoutStated({ [key]: elements }, [one]));
     if (key in current && !relisted.includes(key)) applyAllergy(draft, key, elements, recorded);
-    else applyLateAllergy(draft, key, elements, newer);
+    // A resend must not bring back a reaction that was erased since.
+    else if (!originals.some((one) => leadMs(one) === 0 && states(one)))
+      applyLateAllergy(draft, key, elements, newer.filter(states));
+  }
   // An allergy listed without a reaction must not stop a late message from adding one.
   const detailed = Object.fromEntries(
     Object.entries(allergies).filter(([, { reaction, clinicalStatus }]) => reaction ?? clinicalStatus),

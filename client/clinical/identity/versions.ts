@@ -182,6 +182,7 @@ const settles = (struck: Resource, other: Resource): boolean =>
 function isEditBeside(edited: Resource, namesake: Resource): boolean {
   const [edit, other] = [authorshipOf(edited), authorshipOf(namesake)];
   if (edit?.previous === undefined || edit.isImported || other === undefined) return false;
+  if (isEnteredInError(edited) || isCopied(edited, namesake)) return false;
   return (
     other.timeMs < edit.timeMs && !isSameServer(edited, namesake) && !isGloballyUnique(sourceIdOf(edited))
   );

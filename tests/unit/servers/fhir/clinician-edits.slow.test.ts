@@ -311,3 +311,14 @@ it('a second entry from HL7 keeps its own type and certainty', async () => {
   ]);
   expect(await stateOf(name)).toEqual(['active Anaphylaxis', 'active Nausea']);
 });
+
+it("a repeat of an HL7 addition under another action does not undo a doctor's change", async () => {
+  const name = newName();
+  const send = (minutesAgo: number, segment: string): Promise<void> =>
+    hospital.send('ADT^A08', new Date(world.now - minutesAgo * 60_000).toISOString(), segment);
+  await send(9, `AL1|1|DA|${name}`);
+  await send(8, `IAM|1|DA|${name}||Rash|A|7`);
+  await change(name, edit(reaction('Anaphylaxis')));
+  await send(7, `IAM|1|DA|${name}||Rash|X|7`);
+  expect(await stateOf(name)).toEqual(['active Anaphylaxis']);
+});

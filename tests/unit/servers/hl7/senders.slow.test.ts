@@ -479,6 +479,12 @@ describe('an allergy update', () => {
     },
   );
 
+  it.each([0, 1])('keeps the reaction of an entry that is only confirmed beside an addition: %i', (first) => {
+    const segments = ['IAM|1||PEN^Penicillin||Rash|A|2', 'IAM|2||PEN^Penicillin|||U|1'];
+    const both = adt(2, 'A60', pid(), segments[first], segments[1 - first]);
+    expect(allergies(filed(iam(1, { 5: 'Shock', 7: '1' }), both))).toMatch(/Shock.*Rash/);
+  });
+
   it('applies an update that follows an addition in one message', () => {
     const both = message(iam(2, { 5: 'Rash', 7: '2' }), 'IAM|2||PEN^Penicillin||Hives|U|1');
     const shown = allergies(filed(iam(1, { 5: 'Shock', 7: '1' }), both));
@@ -510,6 +516,14 @@ describe('an allergy update', () => {
   ])('ignores a late reaction that a newer message has replaced: %#', (newer) => {
     const chart = filed(newer, iam(3, { 5: 'Hives', 7: '2' }), iam(1, { 5: 'Shock', 7: '1' }));
     expect(JSON.stringify(chart.ofType('AllergyIntolerance'))).not.toContain('Shock');
+  });
+
+  it('does not regain an erased reaction from a resend', () => {
+    const chart = filed(listed(1, 'Shock'));
+    chart.resources.delete(`AllergyIntolerance/${String(chart.ofType('AllergyIntolerance')[0]?.['id'])}`);
+    chart.file([iam(2, { 5: 'Rash' }), listed(1, 'Shock').replace(/(\^A08[^|]*\|)/, '$1again')]);
+    expect(chart.ofType('DocumentReference')).toHaveLength(3);
+    expect(allergies(chart)).toMatch(/^(?!.*Shock).*Rash/);
   });
 
   it('drops a sign that a later list leaves out', () => {
