@@ -23,3 +23,7 @@ export const diagonal = <T>(columns: readonly T[], row: number): T[] =>
 /** The rows to run of a matrix that repeats one case: all in `npm run test:long`, and otherwise the first few. */
 export const firstRows = <T>(rows: readonly T[], count: number): T[] =>
   rows.slice(0, byTier(count, Infinity));
+
+/** The rows to run of a table of like cases: all in `npm run test:long`, and otherwise the first and every nth after it. */
+export const everyNth = <T>(n: number, rows: readonly T[]): T[] =>
+  rows.filter((_, row) => IS_LONG || row % n === 0);

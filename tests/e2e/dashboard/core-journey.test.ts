@@ -10,6 +10,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { toHex } from '#crypto';
 import { HEART_RATE, measure, OXYGEN_SATURATION } from '#client/clinical';
 import { emptyProfile, writeOwnerOnce, type PhrClient } from '#client/sdk';
+import { IS_LONG } from '../../tier.ts';
 import { startDelay, startTraffic } from './support/busy-network.ts';
 import { DashboardFixture } from './support/dashboard-fixture.ts';
 import { SCREENS } from './support/desk-steps.ts';
@@ -135,6 +136,9 @@ describe.each(Object.keys(ENGINES))('in %s', (engine) => {
     await shareWith(colleague);
     await see(uiText('patient.share.done'));
   });
+
+  // The other engines repeat the remaining steps only in the long tier.
+  if (engine !== 'Chromium' && !IS_LONG) return;
 
   it("the recipient sees the patient's reading", async () => {
     await switchUser(colleague);

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { concatBytes, sha256, toHex, utf8 } from '#crypto';
 import { LedgerState, StoredStates, type StateChange } from '#consensus/ledger';
+import { everyNth } from '../../tier.ts';
 
 /** A seeded random number generator. */
 class Draws {
@@ -74,12 +75,14 @@ class History {
   }
 }
 
-test.each([
-  ['one', false, 0],
-  ['two', true, 0],
-  ['three', true, 100_000],
-  ['four', false, Number.POSITIVE_INFINITY],
-])('a paged state equals the in-memory state after any changes: %s', (seed, isCrowded, heldWeightMax) => {
+test.each(
+  everyNth(2, [
+    ['one', false, 0],
+    ['two', true, 0],
+    ['three', true, 100_000],
+    ['four', false, Number.POSITIVE_INFINITY],
+  ]),
+)('a paged state equals the in-memory state after any changes: %s', (seed, isCrowded, heldWeightMax) => {
   const draws = new Draws(seed);
   const history = new History(draws, isCrowded);
   const pages = new Pages();

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { everyNth } from '../../tier.ts';
 import { MUTANTS } from './mutants.ts';
 import { runSchedule } from './schedule.ts';
 
@@ -7,7 +8,7 @@ const SCHEDULES_MAX = 1_000;
 const SEED = 1;
 
 describe('the simulator detects each injected consensus bug', () => {
-  test.each(MUTANTS)('$name', ({ faults, settings, invariants }) => {
+  test.each(everyNth(2, MUTANTS))('$name', ({ faults, settings, invariants }) => {
     let found: string | undefined;
     let schedules = 0;
     while (found === undefined && schedules < SCHEDULES_MAX) {

@@ -11,6 +11,7 @@ import { collectInto } from '../../../cli/commands/archive/collect.ts';
 import { ArchiveFolder } from '../../../cli/commands/archive/folder.ts';
 import { releasedClientOf, unpackReleasedPhr } from '../../support/released-programs.ts';
 import { until } from '../../until.ts';
+import { everyNth } from '../../tier.ts';
 import { finding, openHospital } from '../sdk/support/archive.ts';
 import { serveNode } from '../servers/fhir/serve-node.ts';
 import { filesIn, textIn } from './archive-files.ts';
@@ -103,26 +104,32 @@ describe('the name on a page', () => {
     await self.createResource(OVE);
     await self.createResource({ ...finding('Gout'), subject: { reference: 'Patient/Ove' } });
   };
-  it.each([
-    ['a Patient that she imported', ({ self }) => self.chart().import(OVE), 'STRAND'],
-    ['a Patient that a doctor imported', ({ patient }) => ward.lead.chart({ patient }).import(OVE), 'STRAND'],
-    ['a Patient whom her entries are about', asOwnProgram, 'STRAND'],
-    [
-      'her Patient, and a newer one of a stranger',
-      async ({ self }) => void (await self.chart().import(OVE), await self.createResource(BOB)),
-      'STRAND',
-    ],
-    ['only a stranger’s Patient', ({ self }) => self.createResource(BOB), 'Name not known'],
-    ['a stranger’s import', ({ self }) => importAnyway(self.chart(), BOB), 'STRAND'],
-    [
-      'details that she has erased',
-      async ({ self, patient }) => {
-        await writeOwnerOnce(self, patient);
-        await self.chart().erase(await first(self.chart(), 'Patient'));
-      },
-      'Name not known',
-    ],
-  ])('of a chart with %s', async (_name, prepare, heading) => {
+  it.each(
+    everyNth(2, [
+      ['a Patient that she imported', ({ self }) => self.chart().import(OVE), 'STRAND'],
+      [
+        'a Patient that a doctor imported',
+        ({ patient }) => ward.lead.chart({ patient }).import(OVE),
+        'STRAND',
+      ],
+      ['a Patient whom her entries are about', asOwnProgram, 'STRAND'],
+      [
+        'her Patient, and a newer one of a stranger',
+        async ({ self }) => void (await self.chart().import(OVE), await self.createResource(BOB)),
+        'STRAND',
+      ],
+      ['only a stranger’s Patient', ({ self }) => self.createResource(BOB), 'Name not known'],
+      ['a stranger’s import', ({ self }) => importAnyway(self.chart(), BOB), 'STRAND'],
+      [
+        'details that she has erased',
+        async ({ self, patient }) => {
+          await writeOwnerOnce(self, patient);
+          await self.chart().erase(await first(self.chart(), 'Patient'));
+        },
+        'Name not known',
+      ],
+    ]),
+  )('of a chart with %s', async (_name, prepare, heading) => {
     const scene = await admitOve();
     const { patient } = scene;
     await prepare(scene);

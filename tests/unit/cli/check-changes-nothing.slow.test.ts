@@ -8,7 +8,7 @@ import { phr } from './run-phr.ts';
 
 const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'] as const;
 
-it.each(RELEASES.slice(0, byTier(2, Infinity)))(
+it.each(RELEASES.slice(0, byTier(1, Infinity)))(
   'phr check verifies a node of release %s and changes no file',
   async (release) => {
     const network = new ReleasedNetwork(release);

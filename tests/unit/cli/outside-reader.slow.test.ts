@@ -11,6 +11,7 @@ import { EXPORT_FORMATS, runExport } from '../../../cli/commands/export/run.ts';
 import { FileSpool } from '../../../cli/commands/export/spool.ts';
 import { releasedClientOf } from '../../support/released-programs.ts';
 import { until } from '../../until.ts';
+import { everyNth } from '../../tier.ts';
 import { createRouterCaller, createTestRouter } from '../servers/fhir/router-fixture.ts';
 import { letter } from '../sdk/withholding/letters.ts';
 import { allergy, everyWord, medicine, openScene, wordsIn } from '../sdk/withholding/scene.ts';
@@ -281,7 +282,7 @@ describe.each(['this release', '0.8.0'])('her second account, on %s,', (release)
     return { chart, client };
   }
 
-  it.each(['ips', 'bundle', 'ndjson'])('reads a colleague’s %s', async (format) => {
+  it.each(everyNth(2, ['ips', 'bundle', 'ndjson']))('reads a colleague’s %s', async (format) => {
     const [name, target] = READERS['a colleague without documents'];
     const shown = await linesOf((await world.as(name)).chart(target));
     const { chart } = await importedAs((await exportsOf(name, target))[format]);

@@ -14,6 +14,7 @@ import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { benchWorkerContext as pageOf } from '../../../bench/dashboard/worker-context.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
+import { everyNth } from '../../../tier.ts';
 import { add, ago } from '../../sdk/worklist/support.ts';
 
 const text = (phrase = '') => renderPhrase(phrase, ENGLISH_DISPLAY_MESSAGES);
@@ -186,12 +187,14 @@ describe('the search for a lender', () => {
     return [results.flatMap(({ flags }) => flags), rows[0].read.flags];
   }
 
-  it.each([
-    ['the eighth newest result of the last days', [2, 3, 4, 5, 6, 7], 8, ['high']],
-    ['not the ninth', [2, 3, 4, 5, 6, 7, 8], 9, []],
-    ['the eighth newest of a quarterly test', [90, 180, 270, 360, 450, 540], 630, ['high']],
-    ['a result from years ago, if the test is rare', [2, 400, 900], 2_000, ['high']],
-  ])('finds %s, in whatever order they were written', async (_, between, lenderDays, flags) => {
+  it.each(
+    everyNth(2, [
+      ['the eighth newest result of the last days', [2, 3, 4, 5, 6, 7], 8, ['high']],
+      ['not the ninth', [2, 3, 4, 5, 6, 7, 8], 9, []],
+      ['the eighth newest of a quarterly test', [90, 180, 270, 360, 450, 540], 630, ['high']],
+      ['a result from years ago, if the test is rare', [2, 400, 900], 2_000, ['high']],
+    ]),
+  )('finds %s, in whatever order they were written', async (_, between, lenderDays, flags) => {
     using world = await World.open();
     await world.assign('alice');
     const older = plain(...Array.from({ length: 12 }, (_day, i) => lenderDays + 1 + i));

@@ -10,6 +10,7 @@ import {
   getCoverOverview,
   restoreCover,
 } from '../../../../dashboard/app/worker/team/cover.ts';
+import { everyNth } from '../../../tier.ts';
 import { openClinic, registerAndApprove } from '../../sdk/support/clinic.ts';
 import { createNetworkKey } from '../../sdk/support/network-key.ts';
 import { administratorsAt, createTeam, DAY_MS, ERNA, openRegion } from '../../sdk/support/region.ts';
@@ -49,11 +50,13 @@ it("cover includes the doctor's own and practice patients and their urgent value
   expect(await listPatients(colleague)).toEqual([]);
 });
 
-it.each([
-  ['olga', 'removed', 1],
-  ['gp', 'ended', 2],
-  ['consultant', 'ended', 2],
-])(
+it.each(
+  everyNth(2, [
+    ['olga', 'removed', 1],
+    ['gp', 'ended', 2],
+    ['consultant', 'ended', 2],
+  ]),
+)(
   'cover that %s ended for one patient stays %s, and the next arrangement covers %i',
   async (who, why, next) => {
     const practice = await openPractice();

@@ -9,6 +9,7 @@ import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { newsCalls } from '../../../../dashboard/app/worker/news.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient } from '../../../support/released-programs.ts';
+import { everyNth } from '../../../tier.ts';
 import { fhirPackageErrors } from '../../clinical/fhir-validators.ts';
 import { createFhirClient } from '../../servers/fhir/ward.ts';
 import { fakeWorkerContext } from './helpers.ts';
@@ -58,49 +59,51 @@ async function openScene() {
   };
 }
 
-it.each([
-  [
-    'an update',
-    'doctor',
-    async ({ chartOf, entry, will }) => (await chartOf('alice')).update(entry, { ...will, ...GIVE_BLOOD }),
-  ],
-  [
-    'a resource that amends it',
-    'doctor',
-    async ({ world, patient, entry, will }) =>
-      (await world.as('alice')).createResource({ ...will, ...GIVE_BLOOD }, { patient, amends: entry }),
-  ],
-  [
-    'an import with her id',
-    'doctor',
-    async ({ chartOf, will }) => (await chartOf('alice')).import(bundle({ ...will, ...GIVE_BLOOD })),
-  ],
-  [
-    'a new entry with her code and other provisions',
-    'doctor',
-    async ({ chartOf, will }) =>
-      (await chartOf('alice')).create({
-        ...will,
-        id: 'x',
-        provision: { ...GIVE_BLOOD.provision, type: 'permit' },
-      }),
-  ],
-  [
-    'a PUT, sent twice, and a POST',
-    'staff',
-    async (scene) => {
-      const { put, post, served, consents } = await scene.server();
-      const { status, body } = await put({ ...served, ...GIVE_BLOOD });
-      expect([status, fhirPackageErrors(body)]).toEqual([201, []]);
-      expect((await put({ ...served, ...GIVE_BLOOD })).body.id).toBe(body.id);
-      await post({ ...served, ...GIVE_BLOOD });
-      const texts = (await consents()).map((one) => JSON.stringify(one));
-      expect(
-        texts.toSorted((a, b) => Number(b.includes('No blood')) - Number(a.includes('No blood'))),
-      ).toEqual([HERS, NOT_HERS, NOT_HERS]);
-    },
-  ],
-])('keeps her living will beside %s, for every reader', async (_, kind, change) => {
+it.each(
+  everyNth(2, [
+    [
+      'an update',
+      'doctor',
+      async ({ chartOf, entry, will }) => (await chartOf('alice')).update(entry, { ...will, ...GIVE_BLOOD }),
+    ],
+    [
+      'a resource that amends it',
+      'doctor',
+      async ({ world, patient, entry, will }) =>
+        (await world.as('alice')).createResource({ ...will, ...GIVE_BLOOD }, { patient, amends: entry }),
+    ],
+    [
+      'an import with her id',
+      'doctor',
+      async ({ chartOf, will }) => (await chartOf('alice')).import(bundle({ ...will, ...GIVE_BLOOD })),
+    ],
+    [
+      'a new entry with her code and other provisions',
+      'doctor',
+      async ({ chartOf, will }) =>
+        (await chartOf('alice')).create({
+          ...will,
+          id: 'x',
+          provision: { ...GIVE_BLOOD.provision, type: 'permit' },
+        }),
+    ],
+    [
+      'a PUT, sent twice, and a POST',
+      'staff',
+      async (scene) => {
+        const { put, post, served, consents } = await scene.server();
+        const { status, body } = await put({ ...served, ...GIVE_BLOOD });
+        expect([status, fhirPackageErrors(body)]).toEqual([201, []]);
+        expect((await put({ ...served, ...GIVE_BLOOD })).body.id).toBe(body.id);
+        await post({ ...served, ...GIVE_BLOOD });
+        const texts = (await consents()).map((one) => JSON.stringify(one));
+        expect(
+          texts.toSorted((a, b) => Number(b.includes('No blood')) - Number(a.includes('No blood'))),
+        ).toEqual([HERS, NOT_HERS, NOT_HERS]);
+      },
+    ],
+  ]),
+)('keeps her living will beside %s, for every reader', async (_, kind, change) => {
   using scene = await openScene();
   const { world, pat, patient } = scene;
   await pat.emergencies.allow(patient);

@@ -16,7 +16,7 @@ import { IDENTITY_EVALUATIONS_MAX, IDENTITY_SEARCHES_PER_DAY, IdentityOracle } f
 import { decodeIdentityReply } from '../../../../node/services/identity-oracle.ts';
 import { failureCode } from '../support/clinic.ts';
 import { rowsInMemory } from '#testing/fake-identities.ts';
-import { firstRows } from '../../../tier.ts';
+import { everyNth, firstRows } from '../../../tier.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { eraseAccount } from '../support/erasure.ts';
 
@@ -62,13 +62,15 @@ describe('identity matching across institutions', () => {
     expect(await administrators[1]!.identities.check(other, stranger)).toMatchObject({ matches: [] });
   });
 
-  test.each([
-    ['Rüegg', 'RUEEGG'],
-    ['RUEEGG', 'Rüegg'],
-    ['Ruegg', 'RUEEGG'],
-    ['BOEE', 'Bøe'],
-    ['RUEEGG', 'RUEEGG'],
-  ])('finds %s as %s, under the tags that earlier releases stored', async (stored, typed) => {
+  test.each(
+    everyNth(2, [
+      ['Rüegg', 'RUEEGG'],
+      ['RUEEGG', 'Rüegg'],
+      ['Ruegg', 'RUEEGG'],
+      ['BOEE', 'Bøe'],
+      ['RUEEGG', 'RUEEGG'],
+    ]),
+  )('finds %s as %s, under the tags that earlier releases stored', async (stored, typed) => {
     const pia = await approveChecked('pia', 0, { ...PIA, familyName: stored });
     const again = await apply('pia in the east', 1);
     expect(await administrators[1]!.identities.check(again, { ...PIA, familyName: typed })).toMatchObject({

@@ -1,5 +1,6 @@
 /** Which of a doctor's archives gets an entry, when she writes it and by a later fill. */
 import { beforeAll, describe, expect, it } from 'vitest';
+import { everyNth } from '../../../tier.ts';
 import { finding, nameArchive, openHospital, type Hospital } from '../support/archive.ts';
 import { createTeam } from '../support/region.ts';
 
@@ -36,15 +37,17 @@ async function openScene(teams: string[]) {
   return { doctor, self, patient, ids, write, keepers };
 }
 
-it.each([
-  ['her only team’s archive', ['ours'], ['ours']],
-  ['no team that has added her since', ['ours', 'theirs'], ['ours']],
-  ['her oldest archive, if an older team has none', ['none', 'ours', 'theirs'], ['ours']],
-  ['the team that cares, although it is newer', ['theirs', 'ours full'], ['ours']],
-  ['both teams that have the full record', ['ours full', 'theirs full'], ['ours', 'theirs']],
-  ['no team with the summary beside one with the full record', ['theirs summary', 'ours full'], ['ours']],
-  ['the team with the summary, if the other has no archive', ['none full', 'ours summary'], ['ours']],
-])('an entry reaches %s, and a fill sends it nowhere else', async (_name, teams, expected) => {
+it.each(
+  everyNth(2, [
+    ['her only team’s archive', ['ours'], ['ours']],
+    ['no team that has added her since', ['ours', 'theirs'], ['ours']],
+    ['her oldest archive, if an older team has none', ['none', 'ours', 'theirs'], ['ours']],
+    ['the team that cares, although it is newer', ['theirs', 'ours full'], ['ours']],
+    ['both teams that have the full record', ['ours full', 'theirs full'], ['ours', 'theirs']],
+    ['no team with the summary beside one with the full record', ['theirs summary', 'ours full'], ['ours']],
+    ['the team with the summary, if the other has no archive', ['none full', 'ours summary'], ['ours']],
+  ]),
+)('an entry reaches %s, and a fill sends it nowhere else', async (_name, teams, expected) => {
   const { doctor, patient, write, keepers } = await openScene(teams);
   await write();
   expect(await keepers()).toEqual(expected);

@@ -14,6 +14,7 @@ import { resourceRecord } from '#client/sdk';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { everyNth } from '../../../tier.ts';
 import { phr } from '../../cli/run-phr.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { serveNode } from '../../servers/fhir/serve-node.ts';
@@ -280,19 +281,22 @@ function expectNewestVersions(resources) {
   expect(ended.flatMap(namesIn).toSorted()).toEqual(expected.ended.toSorted());
 }
 
-it.each(Object.entries(CHARTS))('the chart of %s has the newest version of each entry', async (_, open) => {
-  const chart = open();
-  const [found, exported] = [await chart.search({ categories: LIST_CATEGORIES }), await chart.export()];
-  expect([found.missing, exported.missing]).toEqual([[], []]);
-  expectNewestVersions(resourcesIn(found));
-  expectNewestVersions(resourcesIn(await exported.bundle()));
-  expect(namesIn((await chart.keyInformation()).sections.filter(isOpen).map(({ lines }) => lines))).toEqual(
-    expected.current.toSorted(),
-  );
-  const authorOf = (name) => found.entries.find(({ resource }) => namesIn(resource).includes(name)).author;
-  expect(authorOf('Entry-fhir-corrected')).toMatchObject({ id: alice.keys.id, role: 'doctor' });
-  expect(authorOf('Entry-chart-weekly').id).toEqual(gwen.keys.id);
-});
+it.each(everyNth(2, Object.entries(CHARTS)))(
+  'the chart of %s has the newest version of each entry',
+  async (_, open) => {
+    const chart = open();
+    const [found, exported] = [await chart.search({ categories: LIST_CATEGORIES }), await chart.export()];
+    expect([found.missing, exported.missing]).toEqual([[], []]);
+    expectNewestVersions(resourcesIn(found));
+    expectNewestVersions(resourcesIn(await exported.bundle()));
+    expect(namesIn((await chart.keyInformation()).sections.filter(isOpen).map(({ lines }) => lines))).toEqual(
+      expected.current.toSorted(),
+    );
+    const authorOf = (name) => found.entries.find(({ resource }) => namesIn(resource).includes(name)).author;
+    expect(authorOf('Entry-fhir-corrected')).toMatchObject({ id: alice.keys.id, role: 'doctor' });
+    expect(authorOf('Entry-chart-weekly').id).toEqual(gwen.keys.id);
+  },
+);
 
 async function exportedBy(client, flags) {
   const file = `${crypto.randomUUID()}.json`;

@@ -11,6 +11,7 @@ import { getWardList } from '../../../../dashboard/app/worker/team/ward-list.ts'
 import { listUpcomingAppointments } from '../../../../dashboard/app/worker/entry/appointments.ts';
 import { findRecentMeasurements } from '../../../../client/sdk/reading/checkpoint/lists.ts';
 import { releasedClientOf } from '../../../support/released-programs.ts';
+import { everyNth } from '../../../tier.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { committedTransactions } from '../support/generations.ts';
@@ -212,10 +213,12 @@ it('the checkpoint and the summary are updated incrementally as notes are saved'
   });
 });
 
-it.each([
-  ['0.6.0', 'ongoing'],
-  ['0.7.0', 'improving'],
-] as const)(
+it.each(
+  everyNth(2, [
+    ['0.6.0', 'ongoing'],
+    ['0.7.0', 'improving'],
+  ] as const),
+)(
   'shows what release %s took for history, and then renews the checkpoint',
   async (release, abatementString) => {
     const released = () => releasedClientOf(release, network, gp.keys);

@@ -5,6 +5,7 @@ import { fromHex, toHex, utf8 } from '#crypto';
 import { CATEGORIES, type AlikeRowsError } from '#client/clinical';
 import type { Chart, ImportOptions, PhrClient } from '#client/sdk';
 import { releasedClientOf } from '../../../support/released-programs.ts';
+import { everyNth } from '../../../tier.ts';
 import { openClinic } from '../support/clinic.ts';
 
 const DIARY = utf8(
@@ -304,7 +305,7 @@ describe('a misread table that comes back under another name, with another journ
     };
   }
 
-  it.each(MISREADINGS)(
+  it.each(everyNth(3, MISREADINGS))(
     'is stopped, and keeps its decisions through the undo, if it had the wrong %s',
     async (_, table, wrong, edited, right) => {
       const { undo, again, counts } = await misread(table, wrong);
@@ -319,7 +320,7 @@ describe('a misread table that comes back under another name, with another journ
     },
   );
 
-  it.each(DOUBTFUL)(
+  it.each(everyNth(4, DOUBTFUL))(
     'asks, and then keeps its decisions, if it had the wrong %s',
     async (_, table, wrong, edited, right, isStopped) => {
       const { undo, again, counts } = await misread(table, wrong);

@@ -2,6 +2,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { DAY_MS } from '#base';
 import { withAnswer } from '#client/clinical';
+import { everyNth } from '../../../tier.ts';
 import { workbook } from '../../clinical/import/workbook-inputs.ts';
 import { openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 
@@ -64,7 +65,7 @@ function show({
 }
 
 // prettier-ignore
-it.each<[string, string | Uint8Array, Record<string, string>, string[]]>([
+it.each<[string, string | Uint8Array, Record<string, string>, string[]]>(everyNth(4, [
   ['words and numbers as results', `Date,Test,Result,Value,Unit|${B},Potassium,Abnormal,7.1,mmol/L`, { Result: 'flag', Value: 'value' }, ['Potassium 7.1', 'urgent']],
   ['an empty section of urine', `Urinalysis|Specimen: Urine|Chemistry|${LAB}|${B},Potassium,7.1,mmol/L`, { Urinalysis: 'ignore', 'Specimen: Urine': 'ignore' }, ['Potassium 7.1', 'urgent']],
   ['an unknown line below a specimen', `Urine chemistry|Fasting: no|${LAB}|${B},Potassium,45,mmol/L`, { 'Urine chemistry': 'specimen' }, ['Potassium (Urine chemistry) 45']],
@@ -116,7 +117,7 @@ it.each<[string, string | Uint8Array, Record<string, string>, string[]]>([
   ['a pressure beside a known column', `date,bp1,bp2,pulse|${B},142,87,64`, { bp1: 'systolic', bp2: 'diastolic' }, ['BP 142/87', 'Heart rate 64']],
   ['codes that may be two people’s', `Date,Gruppe,Pulse|${B},1,64|${B},2,88|${A},1,66`, { Gruppe: 'ignore' }, ['Heart rate 64', `Heart rate 66 ${A}`, 'Heart rate 88']],
   ['a column for each date under an unknown heading', `Messung,${A},${B}|Pulse,60,64`, { Messung: 'test name' }, [`Heart rate 60 ${A}`, 'Heart rate 64']],
-])('asks everything at once about %s, and stores nothing until then', async (_, content, replies, expected) => {
+]))('asks everything at once about %s, and stores nothing until then', async (_, content, replies, expected) => {
   const { chart, file, stored } = await prepare(content);
   await chart.import(file, { zone: 'UTC' }).catch((error) => expect(error.code).toMatch(/^no-|^table-unclear$/));
   expect(await stored()).toEqual([]);
@@ -131,7 +132,7 @@ it.each<[string, string | Uint8Array, Record<string, string>, string[]]>([
 });
 
 // prettier-ignore
-it.each<[string, string | Uint8Array, string[]]>([
+it.each<[string, string | Uint8Array, string[]]>(everyNth(4, [
   ['her name', `"Patient: ROSSI, Maria"|${PULSE}`, ['Heart rate 64']],
   ['her name as the title', `Diary of Maria Rossi|${PULSE}`, ['Heart rate 64']],
   ['ordinary titles', `Mount Sinai Hospital|Home Monitoring Record||# Source: Zebulo|${PULSE}`, ['Heart rate 64']],
@@ -152,7 +153,7 @@ it.each<[string, string | Uint8Array, string[]]>([
   ['the year in a column', 'Date,Year,Pulse|14.03.,2024,64', ['Heart rate 64 2024-03-14']],
   ['every row in quotes', `"Date,Pulse"|"${B},64"`, ['Heart rate 64']],
   ['a date in three columns', 'Year,Month,Day,Time,Pulse|2024,3,14,08:10,64', ['Heart rate 64 2024-03-14T08:10:00Z']],
-])('reads a file with %s at once', async (_, content, expected) => {
+]))('reads a file with %s at once', async (_, content, expected) => {
   const { chart, file, stored } = await prepare(content);
   await chart.import(file, { zone: 'UTC' });
   expect(await stored()).toEqual(expected);
@@ -198,13 +199,18 @@ const NAMED: [string, (name: string) => string][] = [
   ['a reference to her Patient', (name) => bundle(HER, called(name))],
 ];
 
-it.each(NAMED)('takes a file that names somebody in %s only if that is the patient', async (_, fileOf) => {
-  const [his, hers] = [await prepare(fileOf('Paolo Rossi')), await prepare(fileOf('Maria Rossi'))];
-  await expect(his.chart.import(his.file, { zone: 'UTC' })).rejects.toMatchObject({ code: 'somebody-else' });
-  expect(await his.stored()).toEqual([]);
-  await hers.chart.import(hers.file, { zone: 'UTC' });
-  expect(await hers.stored()).not.toEqual([]);
-});
+it.each(everyNth(4, NAMED))(
+  'takes a file that names somebody in %s only if that is the patient',
+  async (_, fileOf) => {
+    const [his, hers] = [await prepare(fileOf('Paolo Rossi')), await prepare(fileOf('Maria Rossi'))];
+    await expect(his.chart.import(his.file, { zone: 'UTC' })).rejects.toMatchObject({
+      code: 'somebody-else',
+    });
+    expect(await his.stored()).toEqual([]);
+    await hers.chart.import(hers.file, { zone: 'UTC' });
+    expect(await hers.stored()).not.toEqual([]);
+  },
+);
 
 // prettier-ignore
 it.each<[string, string, typeof MARIA?]>([

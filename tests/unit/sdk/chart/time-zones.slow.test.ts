@@ -1,5 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { DAY_MS, HOUR_MS } from '#base';
+import { everyNth } from '../../../tier.ts';
 import { failureCode, openClinic } from '../support/clinic.ts';
 import { wait } from '../support/region.ts';
 
@@ -30,7 +31,7 @@ async function openAtNight(zone: string) {
   return { ...clinic, chart, pneumonia: await condition('Pneumonia', day) };
 }
 
-it.each(ZONES)(
+it.each(everyNth(2, ZONES))(
   'a share given in %s opens the same entries, and ends at the same time, in every zone',
   async (given) => {
     const { network, chart, bob } = await openAtNight(given);

@@ -15,7 +15,7 @@ import { openEmergencyAsDoctor } from '../../../../dashboard/app/worker/doctor/e
 import { World } from '../../../sim/lifetimes/world.ts';
 import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import { allergyFixture, fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
-import { diagonal } from '../../../tier.ts';
+import { diagonal, everyNth } from '../../../tier.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-emergency-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -107,7 +107,7 @@ it('accepts a summary of release 0.5.0 as complete', async () => {
   expect(seen).toMatchObject({ complete: true, page: { gap: null } });
 });
 
-it.each([0, 40])(
+it.each(everyNth(2, [0, 40]))(
   'renews a summary in which release 0.7.0 hid a directive %i days ago, and that release leaves it',
   async (days) => {
     const { world, patient, alice } = await openChart({ isDeposit: true });

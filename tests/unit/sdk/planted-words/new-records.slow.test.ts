@@ -1,7 +1,7 @@
 import { it } from 'vitest';
 import { PRESET_NAMES } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
-import { byTier } from '../../../tier.ts';
+import { byTier, everyNth } from '../../../tier.ts';
 import { PlantedChart } from './planted-chart.ts';
 
 it('a share opens exactly the planted words that its form promises', async () => {
@@ -17,6 +17,6 @@ it('a share opens exactly the planted words that its form promises', async () =>
   await chart.expectAsPromised(chart.longAgo());
   for (const form of await chart.randomForms(byTier(1, 30))) await chart.expectAsPromised(form);
   world.wait(250);
-  for (const name of PRESET_NAMES) await chart.expectAsPromised(chart.preset(name));
+  for (const name of everyNth(2, PRESET_NAMES)) await chart.expectAsPromised(chart.preset(name));
   await chart.expectWholeForDoctor();
 });

@@ -3,7 +3,7 @@ import { DAY_MS } from '#base';
 import { CATEGORIES } from '#client/clinical';
 import { formatImportReport, reportJson } from '../../../../cli/commands/import/report.ts';
 import { INSTALLED_RELEASES, PACKED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
-import { diagonal, IS_LONG } from '../../../tier.ts';
+import { diagonal, everyNth, IS_LONG } from '../../../tier.ts';
 import { openClinic } from '../support/clinic.ts';
 import { CONVERSIONS, FIXTURES, resultMessage, type Conversion, type ReimportCase } from './corpus.ts';
 
@@ -92,8 +92,8 @@ it('counts no stored letter as rejected', async () => {
 
 describe.each(RELEASES)('importing again what %s imported', (release) => {
   const column = RELEASES.indexOf(release);
-  // CI gives each of the last three releases a different tenth of the fixtures.
-  const fixtures = FIXTURES.filter((_, row) => IS_LONG || row % 10 === INSTALLED_RELEASES.indexOf(release));
+  // CI gives each of the last three releases a different thirtieth of the fixtures.
+  const fixtures = FIXTURES.filter((_, row) => IS_LONG || row % 30 === INSTALLED_RELEASES.indexOf(release));
 
   it.each(fixtures)('doubles no record of the fixture $name', async (input) => {
     const { network, maria } = await openClinic();
@@ -125,7 +125,7 @@ describe.each(RELEASES)('importing again what %s imported', (release) => {
     expect(await importInto(doctor, sent(92, 13))).toMatchObject({ stored: 3 });
   });
 
-  // CI tries each conversion after the last release that got it wrong.
+  // CI tries a conversion only after the last release that got it wrong.
   const isTried = ({ changedAfter }: Conversion): boolean =>
     IS_LONG || release === (changedAfter ?? RELEASES[0]);
 
@@ -135,7 +135,7 @@ describe.each(RELEASES)('importing again what %s imported', (release) => {
     );
 
   describe.each(Object.keys(ACTS).filter((act) => inputsOf(act).length > 0))('leaves an entry %s', (act) => {
-    it.each(inputsOf(act))('of $name', (input) =>
+    it.each(everyNth(4, inputsOf(act)))('of $name', (input) =>
       expectNothingUndone(release, input, act, (resource) => input.show(resource) !== undefined),
     );
 

@@ -3,6 +3,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { openRecords } from '#client/clinical';
 import { releasedClientOf } from '../../../support/released-programs.ts';
+import { everyNth } from '../../../tier.ts';
 import { openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 
 const SHAPES = [
@@ -66,28 +67,34 @@ async function formsOf(text: string, options: object): Promise<string[][] | unde
   );
 }
 
-it.each(LINES)('makes the bytes of 0.10.0 or asks, wherever the line "%s" stands', async (line) => {
-  let read = 0;
-  for (const [top, head, first, second] of SHAPES)
-    for (const rows of [
-      [line, head, first],
-      [line, '', head, first],
-      [head, line, first],
-      [head, first, line, second],
-      [head, first, '', line, second],
-      [head, first, '', line, head, second],
-      [line, head, first, '', second],
-      [head, first, line],
-    ]) {
-      const text = top + rows.join('|');
-      if ((await formsOf(text, { subject: 'Patient/1' })) === undefined) continue;
-      read += 1;
-      const { stored, subject } = await importedBefore(text);
-      const forms = await formsOf(text, { subject });
-      expect({ text, made: forms.map(([own]) => own).toSorted() }).toEqual({ text, made: stored.toSorted() });
-    }
-  expect(read).toBeGreaterThan(0);
-});
+it.each(everyNth(4, LINES))(
+  'makes the bytes of 0.10.0 or asks, wherever the line "%s" stands',
+  async (line) => {
+    let read = 0;
+    for (const [top, head, first, second] of SHAPES)
+      for (const rows of [
+        [line, head, first],
+        [line, '', head, first],
+        [head, line, first],
+        [head, first, line, second],
+        [head, first, '', line, second],
+        [head, first, '', line, head, second],
+        [line, head, first, '', second],
+        [head, first, line],
+      ]) {
+        const text = top + rows.join('|');
+        if ((await formsOf(text, { subject: 'Patient/1' })) === undefined) continue;
+        read += 1;
+        const { stored, subject } = await importedBefore(text);
+        const forms = await formsOf(text, { subject });
+        expect({ text, made: forms.map(([own]) => own).toSorted() }).toEqual({
+          text,
+          made: stored.toSorted(),
+        });
+      }
+    expect(read).toBeGreaterThan(0);
+  },
+);
 
 it.each<[string, string, object?]>([
   ['limits that it left out', 'Date,Test,Result,Normal Min,Normal Max|2024-03-13,Ferritin,9,15,150'],

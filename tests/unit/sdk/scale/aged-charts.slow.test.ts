@@ -3,7 +3,7 @@
  * and `node tests/bench/dashboard/aged-charts.ts` prints the counts.
  */
 import { beforeAll, expect, test } from 'vitest';
-import { byTier } from '../../../tier.ts';
+import { byTier, everyNth } from '../../../tier.ts';
 import { agedChartJobs } from './aged-chart-jobs.ts';
 import type { Axis } from './aged-charts.ts';
 import { openAgedChart } from './saved-worlds.ts';
@@ -36,7 +36,7 @@ const costsOf = async (axis: Axis, years: number): Promise<Map<string, JobCost>>
 let young: Map<string, JobCost>;
 beforeAll(async () => void (young = await costsOf('idle years', 1)), TIMEOUT_MS);
 
-test.each(Object.keys(GROWTH) as Axis[])(
+test.each(everyNth(4, Object.keys(GROWTH) as Axis[]))(
   'daily jobs grow only with what they must prove of %s',
   { timeout: TIMEOUT_MS },
   async (axis) => {

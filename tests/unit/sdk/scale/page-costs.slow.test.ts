@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { toHex } from '#crypto';
 import { readKitSerial, readNextSequence, readWriters } from '#consensus/ledger';
-import { byTier } from '../../../tier.ts';
+import { byTier, everyNth } from '../../../tier.ts';
 import { excessOf, fasterThanChart, type Counts } from './budget-checks.ts';
 import { HISTORY_JOBS } from './history-jobs.ts';
 import { BUDGETS } from './job-budgets.ts';
@@ -65,7 +65,7 @@ describe('with realistic patients and doctors', { timeout: TIMEOUT_MS }, () => {
     expect(found).toMatchObject({ complete: true, resources: { length: 30 * stays } });
   });
 
-  test.each(Object.keys(GROUPS) as (keyof typeof GROUPS)[])(
+  test.each(everyNth(2, Object.keys(GROUPS) as (keyof typeof GROUPS)[]))(
     'the %s jobs stay within their budgets, and grow no faster than the chart',
     async (group) => {
       const [open, jobs] = GROUPS[group];

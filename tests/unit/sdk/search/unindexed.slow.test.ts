@@ -11,6 +11,7 @@ import {
 } from '#client/clinical';
 import type { Chart } from '#client/sdk';
 import { INSTALLED_RELEASES, releasedClientOf } from '../../../support/released-programs.ts';
+import { everyNth } from '../../../tier.ts';
 import { NOVEMBER, openClinic, type Clinic } from '../support/clinic.ts';
 
 const [SNOMED, MDC] = ['http://snomed.info/sct', 'urn:iso:std:iso:11073:10101'];
@@ -92,18 +93,20 @@ describe.each([...INSTALLED_RELEASES, 'today'] as const)('values written by the 
     }));
   }, 120_000);
 
-  it.each([
-    ['8867-4>=100', 'bpm monitor named plain snomed'],
-    ['2708-6<=90', 'panel saturation'],
-    ['8480-6>200', 'text'],
-    ['15074-8<2.2', 'below'],
-    ['15074-8<2', ''],
-    ['spo2', 'panel saturation'],
-    ['pulse high', 'bpm monitor named plain snomed'],
-    ['loinc:2823-3', 'potassium'],
-    ['consciousness critical', 'comatose'],
-    ['potassium critical', 'potassium'],
-  ])('are found by %s, for the patient and for a delegate', async (text, ids) => {
+  it.each(
+    everyNth(3, [
+      ['8867-4>=100', 'bpm monitor named plain snomed'],
+      ['2708-6<=90', 'panel saturation'],
+      ['8480-6>200', 'text'],
+      ['15074-8<2.2', 'below'],
+      ['15074-8<2', ''],
+      ['spo2', 'panel saturation'],
+      ['pulse high', 'bpm monitor named plain snomed'],
+      ['loinc:2823-3', 'potassium'],
+      ['consciousness critical', 'comatose'],
+      ['potassium critical', 'potassium'],
+    ]),
+  )('are found by %s, for the patient and for a delegate', async (text, ids) => {
     for (const chart of [clinic.maria.chart(), clinic.bob.chart({ grant })])
       expect(await search(chart, text)).toEqual({ ids, complete: true });
   });

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { readGenerations } from '#consensus/ledger';
 import { CATEGORIES, monthsBetween } from '#client/clinical';
 import { deviceAnswer } from '#client/sdk';
+import { everyNth } from '../../../tier.ts';
 import { NOVEMBER, openClinic, registerAndApprove, wearableReadings } from '../support/clinic.ts';
 import { DAY_MS, wait } from '../support/region.ts';
 
@@ -66,27 +67,29 @@ async function earlierGateway({ network, patient, watch }) {
 }
 
 describe.each([3, 4])('under rules %i', (rules) => {
-  it.each([
-    ['assignment is ended', doctor, dismissAlice],
-    ['cover expires', cover, expire],
-    [
-      'cover is ended by the covering doctor',
-      cover,
-      ({ patient, bob }) => bob.guardians.endCover(patient, bob.keys.id),
-    ],
-    ['cover ends because the doctor who arranged it is dismissed', cover, dismissAlice],
-    ['guardianship expires', guardian, expire],
-    [
-      'guardianship is ended by the guardian',
-      guardian,
-      ({ patient }, gwen) => gwen.guardians.end(patient, gwen.keys.id),
-    ],
-    [
-      'account is suspended',
-      doctor,
-      ({ administrators }, { keys }) => administrators[0].people.suspend(keys.id),
-    ],
-  ])('a device keeps the newest keys when their sealer’s %s', async (_, begin, end) => {
+  it.each(
+    everyNth(2, [
+      ['assignment is ended', doctor, dismissAlice],
+      ['cover expires', cover, expire],
+      [
+        'cover is ended by the covering doctor',
+        cover,
+        ({ patient, bob }) => bob.guardians.endCover(patient, bob.keys.id),
+      ],
+      ['cover ends because the doctor who arranged it is dismissed', cover, dismissAlice],
+      ['guardianship expires', guardian, expire],
+      [
+        'guardianship is ended by the guardian',
+        guardian,
+        ({ patient }, gwen) => gwen.guardians.end(patient, gwen.keys.id),
+      ],
+      [
+        'account is suspended',
+        doctor,
+        ({ administrators }, { keys }) => administrators[0].people.suspend(keys.id),
+      ],
+    ]),
+  )('a device keeps the newest keys when their sealer’s %s', async (_, begin, end) => {
     const world = await setUp(rules);
     const { network, patient, watch, send, generations } = world;
     const sealer = await begin(world);

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { FhirRouter, TeamAccount } from '../../../../servers/fhir/index.ts';
 import { withPurpose } from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import { everyNth } from '../../../tier.ts';
 import { createRouterCaller } from '../../servers/fhir/router-fixture.ts';
 import { ago, bundleOf, clinicalStatus, openLateScene, statement, textIn } from './late-scene.ts';
 
@@ -62,21 +63,24 @@ async function post(
 }
 
 describe('the end of a medicine, allergy or condition', () => {
-  it.each<[string, (scene: Scene, treating) => Promise<unknown>]>([
-    ['an import', ({ maria }) => maria.import(bundleOf(...ends()))],
-    [
-      'a treating colleague',
-      (_, treating) => Array.fromAsync(ends(), (end) => treating.create({ ...end, dateAsserted: undefined })),
-    ],
-    ['a FHIR server', (scene) => post(scene, ends())],
-    [
-      'an import by 0.5.0 and a repair',
-      async ({ released, maria }) => {
-        await (await released('pat')).import(bundleOf(...ends()));
-        await maria.repairShares();
-      },
-    ],
-  ])('reaches exactly those who see the entry, through %s', async (_, write) => {
+  it.each<[string, (scene: Scene, treating) => Promise<unknown>]>(
+    everyNth(2, [
+      ['an import', ({ maria }) => maria.import(bundleOf(...ends()))],
+      [
+        'a treating colleague',
+        (_, treating) =>
+          Array.fromAsync(ends(), (end) => treating.create({ ...end, dateAsserted: undefined })),
+      ],
+      ['a FHIR server', (scene) => post(scene, ends())],
+      [
+        'an import by 0.5.0 and a repair',
+        async ({ released, maria }) => {
+          await (await released('pat')).import(bundleOf(...ends()));
+          await maria.repairShares();
+        },
+      ],
+    ]),
+  )('reaches exactly those who see the entry, through %s', async (_, write) => {
     using scene = await openScene();
     const { share, released, maria } = scene;
     const by = await released('alice');

@@ -7,6 +7,7 @@ import { GLUCOSE } from '#client/clinical';
 import { flushCachedViews, type PhrClient } from '#client/sdk';
 import { extendDevice } from '../../../../dashboard/app/worker/patient/devices.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
+import { everyNth } from '../../../tier.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { add, ago, blankDevice, expectListed, potassium, pulse } from './support.ts';
 
@@ -75,22 +76,24 @@ describe('a team’s care', () => {
     await expectEndings(world, 'nurse');
   });
 
-  it.each([
-    ['a stay that is over', 0, [['IMP', 'finished', 10]]],
-    [
-      'a stay that goes on',
-      1,
+  it.each(
+    everyNth(2, [
+      ['a stay that is over', 0, [['IMP', 'finished', 10]]],
       [
-        ['EMER', 'finished', 10],
-        ['IMP', 'in-progress', 9],
+        'a stay that goes on',
+        1,
+        [
+          ['EMER', 'finished', 10],
+          ['IMP', 'in-progress', 9],
+        ],
       ],
-    ],
-    ['a visit to a clinic', 1, [['AMB', 'finished', 1]]],
-    ['a discharge after every session', 1, [5, 3, 1].map((days) => ['IMP', 'finished', days])],
-    ['an imported stay of last year', 1, [['IMP', 'finished', 400]]],
-    ['a stay and results months later', 1, [['IMP', 'finished', 80]]],
-    ['a stay and a later entry by a nurse', 1, [['IMP', 'finished', 10]], 'nurse'],
-  ])('after %s has %i rows', async (_, count, visits, writer = 'trainee') => {
+      ['a visit to a clinic', 1, [['AMB', 'finished', 1]]],
+      ['a discharge after every session', 1, [5, 3, 1].map((days) => ['IMP', 'finished', days])],
+      ['an imported stay of last year', 1, [['IMP', 'finished', 400]]],
+      ['a stay and results months later', 1, [['IMP', 'finished', 80]]],
+      ['a stay and a later entry by a nurse', 1, [['IMP', 'finished', 10]], 'nurse'],
+    ]),
+  )('after %s has %i rows', async (_, count, visits, writer = 'trainee') => {
     using world = await lastWeek();
     const chief = await world.as('chief');
     await chief.teams.addMembers(await world.team('ward'), [await world.id('trainee')], { job: 'program' });

@@ -8,6 +8,7 @@ import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls
 import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient, releasedSdk } from '../../../support/released-programs.ts';
 import { until } from '../../../until.ts';
+import { everyNth } from '../../../tier.ts';
 import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { communication } from '../workflows/resources.ts';
 import {
@@ -122,13 +123,15 @@ describe('the carer who remains', () => {
 });
 
 describe('a new version', () => {
-  it.each([
-    ['nurse', 'pat'],
-    ['pat', 'pat'],
-    ['laboratory', 'pat'],
-    ['nurse', 'trainee'],
-    ['trainee', 'trainee'],
-  ])('leaves a result of %s open when %s, who is no clinician, writes it', async (writer, replacer) => {
+  it.each(
+    everyNth(2, [
+      ['nurse', 'pat'],
+      ['pat', 'pat'],
+      ['laboratory', 'pat'],
+      ['nurse', 'trainee'],
+      ['trainee', 'trainee'],
+    ]),
+  )('leaves a result of %s open when %s, who is no clinician, writes it', async (writer, replacer) => {
     using world = await World.open();
     await joinHomeTeam(world, 'ward');
     await hireProgram(world);

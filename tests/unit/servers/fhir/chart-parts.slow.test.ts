@@ -97,7 +97,7 @@ const comparable = ({ status, body, text }: FhirTestResponse): unknown =>
     ? [status, body.total, body.meta.tag?.[0]?.code, body.entry]
     : [status, body, text];
 
-it.each((await fc.sample(steps, { numRuns: byTier(2, 24), seed: SEED })).map((plan, i) => ({ plan, i })))(
+it.each((await fc.sample(steps, { numRuns: byTier(1, 24), seed: SEED })).map((plan, i) => ({ plan, i })))(
   'answers from a part of generated chart $i as from the whole',
   async ({ plan, i }) => {
     const given = `Gen${'abcdefghijklmnopqrstuvwxyz'[i]}`;
@@ -194,7 +194,7 @@ const hl7Steps = fc.array(
   { minLength: 8, maxLength: 10 },
 );
 
-it.each((await fc.sample(hl7Steps, { numRuns: byTier(2, 24), seed: SEED })).map((plan, i) => ({ plan, i })))(
+it.each((await fc.sample(hl7Steps, { numRuns: byTier(1, 24), seed: SEED })).map((plan, i) => ({ plan, i })))(
   'imports the HL7 files of generated chart $i into a part as into the whole',
   async ({ plan, i }) => {
     const importAll = async (name: string): Promise<unknown[]> => {

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { DAY_MS, HOUR_MS } from '#base';
 import { SourceIndex, type Gateway } from '#servers/gateway';
 import { until } from '../../../until.ts';
+import { everyNth } from '../../../tier.ts';
 import { GatewayFixture, pulseReadings, readBack } from './gateway-fixture.ts';
 
 let home: GatewayFixture, gateway: Gateway, url: string;
@@ -37,14 +38,16 @@ async function sendLow(date = home.network.timeMs) {
   return { status: response.status, ...((await response.json()) as object) };
 }
 
-it.each<[string, () => unknown]>([
-  ['has slept for eight hours', () => sleep(8 * HOUR_MS)],
-  ['has slept for two days, and cannot reach its node', () => [sleep(2 * DAY_MS), disconnect()]],
-  ['was paused with its clock', () => pause(2 * DAY_MS)],
-  ['has jumped ten days ahead', () => (home.time.wallMs += 10 * DAY_MS)],
-  ['started a year ahead', () => restart(365 * DAY_MS)],
-  ['once started a year ahead', () => restart(365 * DAY_MS).then(() => restart(0))],
-])('stores readings at their own time and alerts, if the machine %s', async (_, happen) => {
+it.each<[string, () => unknown]>(
+  everyNth(2, [
+    ['has slept for eight hours', () => sleep(8 * HOUR_MS)],
+    ['has slept for two days, and cannot reach its node', () => [sleep(2 * DAY_MS), disconnect()]],
+    ['was paused with its clock', () => pause(2 * DAY_MS)],
+    ['has jumped ten days ahead', () => (home.time.wallMs += 10 * DAY_MS)],
+    ['started a year ahead', () => restart(365 * DAY_MS)],
+    ['once started a year ahead', () => restart(365 * DAY_MS).then(() => restart(0))],
+  ]),
+)('stores readings at their own time and alerts, if the machine %s', async (_, happen) => {
   await happen();
   const timeMs = Math.floor(home.network.timeMs / 1000) * 1000;
   expect((await home.post(url, 'watch', pulseReadings(1, 1, timeMs))).body).toMatchObject({ flagged: 0 });

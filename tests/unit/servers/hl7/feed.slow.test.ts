@@ -7,6 +7,7 @@ import { at, numberOf } from '#client/clinical';
 import { FhirRouter, FhirServer, PersonAccount } from '#servers/fhir';
 import { Hl7Feed, Inbox, QueuePage, UrgentAlarm, type HeldList, type Hl7FeedInit } from '#servers/hl7';
 import { ClientError, type Chart } from '#client/sdk';
+import { everyNth } from '../../../tier.ts';
 import { phr } from '../../cli/run-phr.ts';
 import { sampleCodes } from '../../clinical/results.ts';
 import { startMockSource } from '../fhir/exchange/mock-source.ts';
@@ -578,13 +579,16 @@ describe('a resend under a new control id', () => {
     expect([shared.includes('"value":137'), shared.includes('POSITIVE')]).toEqual([true, false]);
   });
 
-  it.each(['2-3', '<2.0'])('does not bring back the erased text %s with its unit', async (value) => {
-    const cells = (unit: string): string =>
-      message(msh(), pid('Una'), obr({ 3: value }), obx({ 2: 'ST', 3: 'C^Cells', 5: value, 6: unit }));
-    await deliver(cells(''));
-    await eraseEntry(ward.network, own, await entryNamed('Cells'));
-    expect(await deliver(resent(cells('^^^/HPF^^L')))).toEqual(['erased']);
-  });
+  it.each(everyNth(2, ['2-3', '<2.0']))(
+    'does not bring back the erased text %s with its unit',
+    async (value) => {
+      const cells = (unit: string): string =>
+        message(msh(), pid('Una'), obr({ 3: value }), obx({ 2: 'ST', 3: 'C^Cells', 5: value, 6: unit }));
+      await deliver(cells(''));
+      await eraseEntry(ward.network, own, await entryNamed('Cells'));
+      expect(await deliver(resent(cells('^^^/HPF^^L')))).toEqual(['erased']);
+    },
+  );
 
   describe('with a unit that earlier releases stored under its local code', () => {
     const stored = (order: string, value: string): string => sent(order, 10, value).replace('mmol/L', 'MMOL');
