@@ -18,7 +18,8 @@ const commandsOf = (document: string) =>
 beforeAll(async () => {
   const copy = `tar -c --null --ignore-failed-read -T - | tar -x -C '${repository.folder}'`;
   await repository.run(`git ls-files -z --cached --others --exclude-standard | ${copy}`, ROOT);
-  await repository.run('git init -q && git add -A');
+  // A new repository is not packed, so every clone would spend minutes searching it for deltas.
+  await repository.run('git init -q && git config pack.window 0 && git add -A');
   await repository.run('git -c user.name=test -c user.email=test@example.org commit -qm snapshot');
 });
 afterAll(() => repository.remove());
