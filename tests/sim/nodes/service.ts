@@ -43,6 +43,8 @@ export class Service {
     this.#stops += 1;
     const { running } = this;
     running?.terminate();
+    // systemd follows SIGTERM with SIGCONT; see systemd.kill(5).
+    running?.process.endPauses();
     await running?.exit;
     return () => {
       this.#stops -= 1;

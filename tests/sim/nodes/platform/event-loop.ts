@@ -45,6 +45,7 @@ export class Process {
   wasPaused = false;
   #isAlive = true;
   #pauses = 0;
+  #isPausable = true;
   #busyUntilMs = 0;
   #held: ScheduledEvent[] = [];
 
@@ -87,6 +88,12 @@ export class Process {
     this.#release();
   }
 
+  /** Lets the process run to its end, whatever pauses it now or later. */
+  endPauses(): void {
+    this.#isPausable = false;
+    if (this.#pauses > 0) this.#release();
+  }
+
   /** Ends the process without letting it write anything more. */
   end(): void {
     this.#isAlive = false;
@@ -100,7 +107,7 @@ export class Process {
   admit(event: ScheduledEvent): boolean {
     if (!this.#isAlive) return false;
     const isBlocked = this.#busyUntilMs > loop.nowMs;
-    if (!isBlocked && this.#pauses === 0) return true;
+    if (!isBlocked && (this.#pauses === 0 || !this.#isPausable)) return true;
     if (this.#held.push(event) === 1 && isBlocked) loop.at(this.#busyUntilMs, () => this.#release());
     return false;
   }
