@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { everyNth } from '../../tier.ts';
 import { drawStory } from './draw.ts';
 import { ROUTE_NAMES } from './entrances.ts';
 import { EXCEPTIONS } from './exceptions.ts';
@@ -17,7 +16,7 @@ const read = (path) => readFileSync(join(import.meta.dirname, path), 'utf8');
 /** They were drawn from seeds, and are kept as text so that a new spelling does not change them. */
 const RECORDED = read('recorded-stories.txt').trim().split('\n\n').map(parseStory);
 
-it.each(everyNth(3, RECORDED))('every place shows the facts of $patient as they are', async (story) => {
+it.each(RECORDED)('every place shows the facts of $patient as they are', async (story) => {
   expect((await play(story)).findings.map(describeFinding)).toEqual([]);
 });
 

@@ -13,7 +13,7 @@ import { FileSpool } from '../../../cli/commands/export/spool.ts';
 import { openEmergencyAsDoctor } from '../../../dashboard/app/worker/doctor/emergency.ts';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
 import { readWardRows } from '../../../dashboard/app/worker/team/ward-banners.ts';
-import { everyNth, IS_LONG } from '../../tier.ts';
+import { IS_LONG } from '../../tier.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
 import { createRouterCaller, createTestRouter } from '../servers/fhir/router-fixture.ts';
 import { letter } from '../sdk/withholding/letters.ts';
@@ -337,14 +337,12 @@ it.each(['allergy', 'problem'])(
 const linesIn = async (chart: Chart, section = 'allergies') =>
   (await chart.keyInformation()).sections.find(({ id }) => id === section).lines.join();
 
-it.each(
-  everyNth(2, [
-    ['no known allergy', 'nothing', /^none known[^,]*$/],
-    ['no known allergy', 'a letter', /^not shown.*not shared/],
-    ['no known allergy', 'a problem', /^not shown.*not shared/],
-    ['latex', 'a letter', /^Latex.*not shared/],
-  ]),
-)('tells an account that imports only the allergies about %s and then %s', async (first, later, shown) => {
+it.each([
+  ['no known allergy', 'nothing', /^none known[^,]*$/],
+  ['no known allergy', 'a letter', /^not shown.*not shared/],
+  ['no known allergy', 'a problem', /^not shown.*not shared/],
+  ['latex', 'a letter', /^Latex.*not shared/],
+])('tells an account that imports only the allergies about %s and then %s', async (first, later, shown) => {
   using scene = await openScene();
   await scene.doctors.create(first === 'latex' ? allergy('Latex') : NO_ALLERGY);
   await LATER[later](scene.doctors);
@@ -444,16 +442,14 @@ const CONTRADICTIONS = {
     }),
 };
 
-it.each(
-  everyNth(3, [
-    ['allergy', 'pat', {}],
-    ['allergy', 'alice', {}],
-    ['condition', 'pat', {}],
-    ['document', 'alice', {}],
-    ['document', 'pat', { categories: ['allergy'] }],
-    ['laboratory', 'pat', {}],
-  ]),
-)(
+it.each([
+  ['allergy', 'pat', {}],
+  ['allergy', 'alice', {}],
+  ['condition', 'pat', {}],
+  ['document', 'alice', {}],
+  ['document', 'pat', { categories: ['allergy'] }],
+  ['laboratory', 'pat', {}],
+])(
   'does not pass on "none known" while a record of %s is unavailable to %s, in %j',
   async (category, name, scope) => {
     using scene = await openScene();
@@ -485,16 +481,14 @@ it.each([
     expect.soft(NONE_KNOWN.test(shown), shown).toBe(isKept);
 });
 
-it.each(
-  everyNth(3, [
-    ['no known allergy', 'nothing', {}, /^none known[^,]*$/],
-    ['no known allergy', 'a letter', {}, /^not shown.*not shared/],
-    ['no known allergy', 'a letter', { categories: ['allergy'] }, /^not shown.*not shared/],
-    ['no known allergy', 'a letter about medicines', {}, /^none known[^,]*$/],
-    ['latex', 'nothing', {}, /^Latex(?!.*not shared)/],
-    ['latex', 'a letter', {}, /^Latex.*not shared/],
-  ]),
-)(
+it.each([
+  ['no known allergy', 'nothing', {}, /^none known[^,]*$/],
+  ['no known allergy', 'a letter', {}, /^not shown.*not shared/],
+  ['no known allergy', 'a letter', { categories: ['allergy'] }, /^not shown.*not shared/],
+  ['no known allergy', 'a letter about medicines', {}, /^none known[^,]*$/],
+  ['latex', 'nothing', {}, /^Latex(?!.*not shared)/],
+  ['latex', 'a letter', {}, /^Latex.*not shared/],
+])(
   'tells an account that imports a summary team’s export about %s and then %s, in %j',
   async (first, later, scope, expected) => {
     using scene = await openScene();

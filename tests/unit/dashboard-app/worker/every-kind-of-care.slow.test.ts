@@ -4,7 +4,7 @@ import { toHex } from '#crypto';
 import { readNotices } from '#consensus/ledger';
 import { HEART_RATE, measure } from '#client/clinical';
 import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
-import { diagonal, everyNth, IS_LONG } from '../../../tier.ts';
+import { diagonal, IS_LONG } from '../../../tier.ts';
 import { administratorsAt, DAY_MS, ERNA, openRegion } from '../../sdk/support/region.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
@@ -128,7 +128,7 @@ const CASES = [
   ['stay', 'only a card', withCardForStay],
 ] as const;
 
-it.each(everyNth(3, CASES))(
+it.each(CASES)(
   'an urgent value stays on the worklist until it is acknowledged: %s, with %s',
   async (care, _, register) => {
     const clinic = await openClinic();

@@ -7,7 +7,6 @@ import { toHex } from '#crypto';
 import { bannerLines, buildPatientBanner, ENGLISH_DISPLAY_MESSAGES, LIST_CATEGORIES } from '#client/clinical';
 import { FhirRouter, PersonAccount } from '#servers/fhir';
 import { buildDisplayContext, isReplaced, noteRecords, readKeyRecords, resourceRecord } from '#client/sdk';
-import { everyNth } from '../../../tier.ts';
 import { createFhirClient, person } from '../../servers/fhir/ward.ts';
 import { openClinic, registerAndApprove } from '../support/clinic.ts';
 import { createNetworkKey } from '../support/network-key.ts';
@@ -98,7 +97,7 @@ const CORRECTORS = {
   },
 };
 
-it.each(everyNth(2, Object.entries(CORRECTORS)))(
+it.each(Object.entries(CORRECTORS))(
   'keeps the doctor’s entry alongside a correction by %s',
   async (way, correct) => {
     const name = `Oxy${way.toLowerCase()}`;

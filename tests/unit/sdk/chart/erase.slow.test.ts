@@ -2,7 +2,6 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { toHex, utf8 } from '#crypto';
 import { attach } from '#client/clinical';
 import { ClientError, resourceRecord, type PhrClient } from '#client/sdk';
-import { everyNth } from '../../../tier.ts';
 import { createRouterCaller, createTestRouter } from '../../servers/fhir/router-fixture.ts';
 import { failureCode, openClinic, registerAndApprove } from '../support/clinic.ts';
 import { NETWORK_START_MS } from '../support/fake-network.ts';
@@ -100,7 +99,7 @@ describe('chart.erase', () => {
     expect(network.height).toBe(height);
   });
 
-  it.each(everyNth(2, [1, 2]))(
+  it.each([1, 2])(
     'keeps the entry and a summary when transaction %i fails, and can be repeated',
     async (failing) => {
       const binaries = Array.from({ length: 64 }, (_, i) => ({

@@ -199,18 +199,15 @@ const NAMED: [string, (name: string) => string][] = [
   ['a reference to her Patient', (name) => bundle(HER, called(name))],
 ];
 
-it.each(everyNth(4, NAMED))(
-  'takes a file that names somebody in %s only if that is the patient',
-  async (_, fileOf) => {
-    const [his, hers] = [await prepare(fileOf('Paolo Rossi')), await prepare(fileOf('Maria Rossi'))];
-    await expect(his.chart.import(his.file, { zone: 'UTC' })).rejects.toMatchObject({
-      code: 'somebody-else',
-    });
-    expect(await his.stored()).toEqual([]);
-    await hers.chart.import(hers.file, { zone: 'UTC' });
-    expect(await hers.stored()).not.toEqual([]);
-  },
-);
+it.each(NAMED)('takes a file that names somebody in %s only if that is the patient', async (_, fileOf) => {
+  const [his, hers] = [await prepare(fileOf('Paolo Rossi')), await prepare(fileOf('Maria Rossi'))];
+  await expect(his.chart.import(his.file, { zone: 'UTC' })).rejects.toMatchObject({
+    code: 'somebody-else',
+  });
+  expect(await his.stored()).toEqual([]);
+  await hers.chart.import(hers.file, { zone: 'UTC' });
+  expect(await hers.stored()).not.toEqual([]);
+});
 
 // prettier-ignore
 it.each<[string, string, typeof MARIA?]>([

@@ -12,7 +12,7 @@ const RELEASES = [
   [undefined, undefined],
 ] as const;
 
-it.each(RELEASES.slice(0, byTier(1, 4)))(
+it.each(RELEASES.slice(0, byTier(2, 4)))(
   'entries that arrive late with earlier dates open in no narrower share (writer %s, issuer %s)',
   async (writer, issuer) => {
     using world = await World.open();

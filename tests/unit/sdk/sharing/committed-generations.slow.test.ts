@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { deriveCompartment, toHex } from '#crypto';
 import { BACK_LINKS_MAX, readGenerations, SUPPLEMENTS_MAX } from '#consensus/ledger';
-import { everyNth } from '../../../tier.ts';
 import {
   adoptNewestRules,
   failureCode,
@@ -60,29 +59,27 @@ async function scene(rules?: number) {
 const withLinks = (change) => ({ alter: (body) => ({ ...body, backLinks: body.backLinks.flatMap(change) }) });
 
 describe('the first honest write after a dishonest generation start', () => {
-  it.each(
-    everyNth(2, [
-      ['no fault', () => ({}), 1],
-      ['no box for the patient', ({ alice, dana }) => ({ to: [alice, dana] }), 1],
-      ['a box that was never stored', ({ maria }) => ({ unstored: maria }), 1],
-      [
-        'another reader’s box for the patient',
-        () => ({
-          alter: (body) => ({
-            ...body,
-            entries: body.entries.with(0, { ...body.entries[0], box: body.entries[1].box }),
-          }),
+  it.each([
+    ['no fault', () => ({}), 1],
+    ['no box for the patient', ({ alice, dana }) => ({ to: [alice, dana] }), 1],
+    ['a box that was never stored', ({ maria }) => ({ unstored: maria }), 1],
+    [
+      'another reader’s box for the patient',
+      () => ({
+        alter: (body) => ({
+          ...body,
+          entries: body.entries.with(0, { ...body.entries[0], box: body.entries[1].box }),
         }),
-        1,
-      ],
-      ['no box for the writer', ({ alice }) => ({ to: [alice] }), 2],
-      ['an unstored box for the writer', ({ dana }) => ({ unstored: dana }), 2],
-      ['no back link', () => withLinks(() => []), 2],
-      ['a false back link', () => withLinks((link) => ({ ...link, full: NOISE })), 2],
-      ['a false summary link', () => withLinks((link) => ({ ...link, summary: NOISE })), 2],
-      ['a false summary commitment', () => ({ commit: (sound) => ({ ...sound, summary: NOISE }) }), 2],
-    ]),
-  )('restores the whole record for every reader: %s', async (_, fault, serial) => {
+      }),
+      1,
+    ],
+    ['no box for the writer', ({ alice }) => ({ to: [alice] }), 2],
+    ['an unstored box for the writer', ({ dana }) => ({ unstored: dana }), 2],
+    ['no back link', () => withLinks(() => []), 2],
+    ['a false back link', () => withLinks((link) => ({ ...link, full: NOISE })), 2],
+    ['a false summary link', () => withLinks((link) => ({ ...link, summary: NOISE })), 2],
+    ['a false summary commitment', () => ({ commit: (sound) => ({ ...sound, summary: NOISE }) }), 2],
+  ])('restores the whole record for every reader: %s', async (_, fault, serial) => {
     const all = await scene();
     const { network, patient, maria, alice, dana, write, read, readAsNewcomer, sealings } = all;
     await write(alice);

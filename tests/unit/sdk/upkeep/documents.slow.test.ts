@@ -5,7 +5,6 @@ import { resourceRecord, type Chart } from '#client/sdk';
 import { findExtracts } from '../../../../client/sdk/reading/extracts/find-extracts.ts';
 import { LAST_RELEASE, releasedClient } from '../../../support/released-programs.ts';
 import type { World } from '../../../sim/lifetimes/world.ts';
-import { everyNth } from '../../../tier.ts';
 import { openScene as openMergeScene } from '../merge/scene.ts';
 import { committedTransactions } from '../support/generations.ts';
 import { note } from '../treating/scene.ts';
@@ -65,47 +64,45 @@ async function share(scene: Scene) {
   return { shared, during: (act: () => Promise<unknown>) => statesDuring(scene.world, look, act) };
 }
 
-it.each<[string, (scene: Scene) => Promise<unknown>, string[]]>(
-  everyNth(3, [
-    ['a new letter', ({ doctors }) => doctors.create(PENICILLIN), ['1: zqpenicillin']],
-    [
-      'an imported CDA',
-      ({ doctors }) => doctors.import(letter(2020, { Allergies: 'zqlatex' })),
-      ['1: zqlatex'],
-    ],
-    [
-      'a letter from the outbox',
-      ({ alice, patient }) => alice.outbox.create({ patient, resources: [PENICILLIN] }),
-      ['1: zqpenicillin'],
-    ],
-    ['a plain letter', ({ doctors }) => doctors.create(note('Penicillin anaphylaxis')), ['1: gap']],
-    ['a note that names no allergy', ({ doctors }) => doctors.create(note('Eats well')), ['1:']],
-    [
-      'a scan in parts',
-      ({ doctors }) => doctors.addDocument(new File(['scan'], 'scan.png'), { isFile: true }),
-      ['1: gap'],
-    ],
-    ['a restricted letter', ({ doctors }) => doctors.create({ ...PENICILLIN, meta: RESTRICTED }), ['1: gap']],
-    [
-      'a letter that does not fit into one transaction',
-      ({ doctors }) => doctors.import(bundle(PENICILLIN, ...padding(64))),
-      ['0: gap', '1: gap', '1: zqpenicillin gap', '1: zqpenicillin'],
-    ],
-    [
-      'a letter whose restricted entry follows later in a series',
-      async ({ alice, patient }) => {
-        const entry = [{ reference: 'AllergyIntolerance/a' }];
-        for (const one of [
-          composition('Rash after zqabacavir', {}, entry),
-          allergy('zqabacavir', { id: 'a', meta: RESTRICTED }),
-        ])
-          await alice.records.upload({ patient, records: [resourceRecord(one)] }, { summary: 'later' });
-        await alice.emergencies.refresh(patient);
-      },
-      ['1: gap'],
-    ],
-  ]),
-)('gives a colleague his warning no later than %s', async (_, act, states) => {
+it.each<[string, (scene: Scene) => Promise<unknown>, string[]]>([
+  ['a new letter', ({ doctors }) => doctors.create(PENICILLIN), ['1: zqpenicillin']],
+  [
+    'an imported CDA',
+    ({ doctors }) => doctors.import(letter(2020, { Allergies: 'zqlatex' })),
+    ['1: zqlatex'],
+  ],
+  [
+    'a letter from the outbox',
+    ({ alice, patient }) => alice.outbox.create({ patient, resources: [PENICILLIN] }),
+    ['1: zqpenicillin'],
+  ],
+  ['a plain letter', ({ doctors }) => doctors.create(note('Penicillin anaphylaxis')), ['1: gap']],
+  ['a note that names no allergy', ({ doctors }) => doctors.create(note('Eats well')), ['1:']],
+  [
+    'a scan in parts',
+    ({ doctors }) => doctors.addDocument(new File(['scan'], 'scan.png'), { isFile: true }),
+    ['1: gap'],
+  ],
+  ['a restricted letter', ({ doctors }) => doctors.create({ ...PENICILLIN, meta: RESTRICTED }), ['1: gap']],
+  [
+    'a letter that does not fit into one transaction',
+    ({ doctors }) => doctors.import(bundle(PENICILLIN, ...padding(64))),
+    ['0: gap', '1: gap', '1: zqpenicillin gap', '1: zqpenicillin'],
+  ],
+  [
+    'a letter whose restricted entry follows later in a series',
+    async ({ alice, patient }) => {
+      const entry = [{ reference: 'AllergyIntolerance/a' }];
+      for (const one of [
+        composition('Rash after zqabacavir', {}, entry),
+        allergy('zqabacavir', { id: 'a', meta: RESTRICTED }),
+      ])
+        await alice.records.upload({ patient, records: [resourceRecord(one)] }, { summary: 'later' });
+      await alice.emergencies.refresh(patient);
+    },
+    ['1: gap'],
+  ],
+])('gives a colleague his warning no later than %s', async (_, act, states) => {
   using scene = await openScene();
   const { during } = await share(scene);
   expect(await during(() => act(scene))).toEqual(['0:', ...states]);

@@ -13,7 +13,6 @@ import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { releasedClient, releasedSdk, type InstalledRelease } from '../../../support/released-programs.ts';
-import { everyNth } from '../../../tier.ts';
 import { filed } from '../../servers/hl7/filed-chart.ts';
 import { adt, obr, obx, pid, potassium } from '../../servers/hl7/messages.ts';
 import { hl7Time, openHospital } from '../support/hospital.ts';
@@ -322,7 +321,7 @@ it.each(['erased', 'withheld'] as const)(
   },
 );
 
-it.each(everyNth(2, ['corrected', 'erased', 'edited', 'struck', 'withheld'] as const))(
+it.each(['corrected', 'erased', 'edited', 'struck', 'withheld'] as const)(
   'shows a colleague no removed diagnosis that was %s',
   async (fate) => {
     using world = await World.open(7);

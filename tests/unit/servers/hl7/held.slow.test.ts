@@ -21,7 +21,6 @@ import { printWorklist } from '../../../../cli/commands/worklist.ts';
 import { getWorklist } from '../../../../dashboard/app/worker/alerts/worklist.ts';
 import { fetchUrl, refusalResponse } from '../../../../testing/fake-responses.ts';
 import { heldLines } from '../../../../cli/commands/worklist-held.ts';
-import { everyNth } from '../../../tier.ts';
 import { SequenceMeter } from '../../sdk/scale/sequence-meter.ts';
 import { administratorsAt, createTeam } from '../../sdk/support/region.ts';
 import { openHospital, type Hospital } from '../fhir/hospital.ts';
@@ -135,14 +134,12 @@ it('holds a result with her given name and birthday, and tells her team until it
   expect(await told(consultant)).toBe('current 0/1, complete');
 });
 
-it.each(
-  everyNth(2, [
-    ['her number with another name', () => result(pid('Ann', { 5: 'Holm^Eva' })), [1, 0]],
-    ['a stranger on a live ward', () => result(pid('Bea'), '7.1', segment('PV1', { 3: 'ICU' })), [0, 1]],
-    ['her, on another live ward', () => result(RENAMED, '7.1', segment('PV1', { 3: 'ICU' })), [1, 1]],
-    ['nobody who can be named', () => message(msh({ 9: '' }), obr(), obx({ 8: 'HH' })), [1, 1]],
-  ]),
-)(
+it.each([
+  ['her number with another name', () => result(pid('Ann', { 5: 'Holm^Eva' })), [1, 0]],
+  ['a stranger on a live ward', () => result(pid('Bea'), '7.1', segment('PV1', { 3: 'ICU' })), [0, 1]],
+  ['her, on another live ward', () => result(RENAMED, '7.1', segment('PV1', { 3: 'ICU' })), [1, 1]],
+  ['nobody who can be named', () => message(msh({ 9: '' }), obr(), obx({ 8: 'HH' })), [1, 1]],
+])(
   'gives a message about %s an owner, and counts it once for a member of both teams',
   async (_, text, counts) => {
     await deliver(text());
