@@ -1,7 +1,7 @@
 import type { IncomingMessage, RequestListener } from 'node:http';
 import Router from '@koa/router';
 import Koa from 'koa';
-import type { Context, Middleware, Next } from 'koa';
+import type { DefaultState, Next } from 'koa';
 import { fromHex } from '#crypto';
 import { API_PREFIX, ROUTES, type NodeStatus } from '#node/api';
 import { SAMPLE_ACCOUNTS_PATH } from '#node/api/sample-accounts.ts';
@@ -36,6 +36,7 @@ import {
   SERVICE_WORKER_PATH,
   type Assets,
 } from './assets.ts';
+import type { Context, HttpFields, Middleware } from './context.ts';
 import { SseHub } from './server-sent-events.ts';
 import { closeGracefully, createHttpServer, startListening } from './http-listener.ts';
 import { MailNotifier, type MailMetrics } from './mail/mail-notifier.ts';
@@ -312,8 +313,8 @@ class RequestRouter {
     return securityHeaders(kind, { isHttps: this.#options.publicOrigin !== undefined });
   }
 
-  #application(): Koa {
-    const app = new Koa();
+  #application(): Koa<DefaultState, HttpFields> {
+    const app = new Koa<DefaultState, HttpFields>();
     // Koa would otherwise print the stream errors caused by a client that disconnects.
     app.on('error', (error: unknown) =>
       this.#options.logger.debug(describeFailure(error), 'connection-failed'),
@@ -391,7 +392,11 @@ class RequestRouter {
       openIdCookieOf: (ctx: Context) =>
         readCookie(ctx.headers.cookie, OPENID_COOKIE, { isPlain: this.#isPlain(ctx) }),
     };
-    const router = new Router({ prefix: API_PREFIX, sensitive: true, strict: true });
+    const router = new Router<DefaultState, HttpFields>({
+      prefix: API_PREFIX,
+      sensitive: true,
+      strict: true,
+    });
     /** Most routes have no parameters, so look them up directly instead of trying every pattern. */
     const plain = new Map<string, (ctx: Context) => Promise<void>>();
     for (const route of ROUTES) {

@@ -1,8 +1,8 @@
-import type { Context } from 'koa';
 import { toHex } from '#crypto';
 import { firstFault, IN_PROGRESS_STATUS, PROGRESS_MEDIA_TYPE } from '#node/api';
 import { ledgerReadOf, ServiceError, type NodeServices, type Clock } from '#node/services';
 import type { SseHub, Subscriber } from '../server-sent-events.ts';
+import type { Context } from '../context.ts';
 import type { DashboardLimits } from '../options.ts';
 import { authorize, type RequestedAction, type Requester } from '../security/authorize.ts';
 import type { ClientKind } from '../security/allowed-hosts.ts';
@@ -82,7 +82,7 @@ export async function handleApiRequest(
   try {
     const body = checked(route, received.value);
     if (route.access === 'register-or-session') enforceTransaction(body, caller, deps);
-    const parameters = ctx['params'] as Record<string, string>;
+    const parameters = ctx.params ?? {};
     const read = ledgerReadOf(route, body, parameters);
     const answer = await withDeadline(ctx, route, deps, async (signal, onProgress) => {
       if (read) {

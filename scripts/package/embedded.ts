@@ -23,9 +23,18 @@ const libsodium = (version: string, host: string, description: string): Embedded
   notice: 'Copyright (c) Frank Denis <j at pureftpd dot org>',
 });
 
+const copiedIntoKoa = (name: string, notice: string): Embedded => ({
+  name,
+  purl: `pkg:npm/${name}`,
+  licence: 'MIT',
+  host: 'koa',
+  description: 'Copied into koa',
+  notice,
+});
+
 export const EMBEDDED_COMPONENTS: readonly Embedded[] = [
   libsodium('1.0.22', 'libsodium-sumo@0.8.4', 'Compiled to WebAssembly in libsodium-sumo'),
-  libsodium('1.0.22', 'sodium-native@5.3.0', 'Compiled into the native addon of sodium-native'),
+  libsodium('1.0.23', 'sodium-native@5.4.0', 'Compiled into the native addon of sodium-native'),
   {
     name: 'Emscripten runtime',
     licence: 'MIT',
@@ -63,6 +72,12 @@ export const EMBEDDED_COMPONENTS: readonly Embedded[] = [
     description: 'Copied into nodemailer',
     notice: 'Copyright Mathias Bynens <https://mathiasbynens.be/>',
   },
+  copiedIntoKoa('encodeurl', 'Copyright (c) 2016 Douglas Christopher Wilson'),
+  copiedIntoKoa(
+    'fresh',
+    'Copyright (c) 2012 TJ Holowaychuk\nCopyright (c) 2016-2017 Douglas Christopher Wilson',
+  ),
+  copiedIntoKoa('vary', 'Copyright (c) 2014-2017 Douglas Christopher Wilson'),
   {
     name: 'PDF.js',
     version: '6.5.438',

@@ -37,6 +37,12 @@ it('lists an aliased package under its real name, and each version of a package 
   ]);
 });
 
+it('counts code that a package has copied into its own folders as part of that package', () => {
+  addPackage('host');
+  const [component] = listPackages(root, ['node_modules/host/lib/node_modules/copied/index.js']);
+  expect(component?.purl).toBe('pkg:npm/host@1.0.0');
+});
+
 it('takes the copyright holders from the manifest and the sources when there is no licence file', () => {
   const [component] = listPackages(root, [addPackage('bare', {}, '// Copyright (c) 2020 Grace\n')]);
   expect(component?.notice).toBe('Copyright Ada\nCopyright (c) 2020 Grace');
