@@ -27,7 +27,7 @@ const copiedIntoKoa = (name: string, notice: string): Embedded => ({
   name,
   purl: `pkg:npm/${name}`,
   licence: 'MIT',
-  host: 'koa',
+  host: 'koa@4.0.1',
   description: 'Copied into koa',
   notice,
 });

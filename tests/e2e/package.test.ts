@@ -1,5 +1,5 @@
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { zipSync } from 'fflate';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { toHex, utf8 } from '#crypto';
@@ -259,7 +259,11 @@ describe('the licence notices and the SBOM', () => {
       /^\/\/ ((?:\S*\/)?node_modules\/(?:@[^/]+\/)?[^/]+)\//gm,
     );
     expect(folders.size).toBeGreaterThan(150);
-    for (const folder of folders) expectListed(manifestIn(join(ROOT, folder)));
+    for (const folder of folders) {
+      // A package that another has copied into itself has no manifest, so it is listed without a version.
+      if (existsSync(join(ROOT, folder, 'package.json'))) expectListed(manifestIn(join(ROOT, folder)));
+      else expect(components.map(({ purl }) => purl)).toContain(`pkg:npm/${basename(folder)}`);
+    }
   });
 
   it('lists every package that the pages and their workers import, with its dependencies', () => {
